@@ -98,8 +98,6 @@ export type Field = {
    * mounts.
    */
   readonly locatesMount?: true;
-  /** A switch that older versions would ignore. Turning it on passes the version gate (core: mounts/restrictions.ts). */
-  readonly gated?: true;
   /** Never shown by UI or logs, hidden at prompts. */
   readonly sensitive?: true;
   readonly deprecated?: true;

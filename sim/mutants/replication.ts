@@ -308,9 +308,9 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'swapped-before-it-is-whole',
     file: 'replication/dr/secondary/bootstrap.ts',
-    find: 'await runSync(env, { ...source, ledger: staged, disks, scans, measures }, signal);',
+    find: 'await runSync(env, { ...source, ledger: staged, disks }, signal);',
     replace:
-      'await Promise.race([runSync(env, { ...source, ledger: staged, disks, scans, measures }, signal), env.timers.sleep(30, signal)]);',
+      'await Promise.race([runSync(env, { ...source, ledger: staged, disks }, signal), env.timers.sleep(30, signal)]);',
     breaks: 'an initial sync replaces the data before it is complete',
   },
   {

@@ -21,7 +21,6 @@ delete_version_after apply, and either can require cas.
     cas_required: { type: 'bool', description: 'Whether every write must give the "cas" option.' },
     metadata_cas_required: {
       type: 'bool',
-      gated: true,
       description: 'Whether every write of metadata must give "metadata_cas".',
     },
     delete_version_after: {
@@ -140,7 +139,6 @@ custom_metadata holds up to 64 string pairs, keys up to 128 and values up to 512
     },
     metadata_cas_required: {
       type: 'bool',
-      gated: true,
       description:
         'Whether every write of this metadata must give "metadata_cas". The mount may demand it anyway.',
     },

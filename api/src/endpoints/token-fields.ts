@@ -35,7 +35,6 @@ export const TOKEN_FIELDS = {
   },
   token_strictly_bind_ip: {
     type: 'bool',
-    gated: true,
     description: 'Binds each token to the IP address of its login. Cannot be combined with bound CIDRs.',
   },
   alias_metadata: {

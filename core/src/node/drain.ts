@@ -29,7 +29,7 @@ const REFUSAL_POLL_MS = 100;
 /** Waits for the external calls of the active role, then runs `stop`. */
 export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options: Drain): Promise<T> {
   const { env, gate, role } = deps;
-  const { closesAtOnce, refusal, announce, waitsForRequests, isBrief } = options;
+  const { closesAtOnce, refusal, announce, waitsForRequests } = options;
   const held = <R>(work: () => Promise<R>) =>
     holding(deps, waitsForRequests ? REQUESTS_DRAIN_MS_MAX : 0, work);
   const limit = env.clock.monotonic() + CALLS_DRAIN_MS_MAX;
@@ -49,7 +49,7 @@ export async function drain<T>(deps: DrainDeps, stop: () => Promise<T>, options:
       return await (waitsForRequests || settling ? held(stop) : stop());
     }
     const { calls, serving } = role;
-    const end = Math.max(isBrief ? 0 : limit, env.clock.monotonic() + REQUESTS_DRAIN_MS_MAX);
+    const end = Math.max(limit, env.clock.monotonic() + REQUESTS_DRAIN_MS_MAX);
     const stopped = await held(async () => {
       undo.push(calls.close());
       const settled = calls.settle(end, () => serving.mounts.plugins.closeSessions(end));

@@ -36,8 +36,6 @@ export function performanceHooks(core: () => Core, handle: Handle): PerformanceH
         owner,
         leasesMax,
         releases: secretsOutliveMove(core(), moved),
-        // The performance primary has made the move already, so it cannot be refused.
-        useFeature: (feature) => core().replication.versionGate.useIfSupported(tx, feature),
       });
       return revoked > 0 || more;
     },

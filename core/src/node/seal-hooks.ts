@@ -28,7 +28,6 @@ export function sealHooks(
     isRunning: () => parts().node.isRunning(),
     isReopening: () => parts().node.isReopening(),
     writeAccess: () => parts().node.writeAccess(),
-    versionGate: () => parts().core.replication.versionGate,
     proved: (nonce) => keyProofs.note({ nonce, time: parts().core.env.clock.now() }),
   };
 }

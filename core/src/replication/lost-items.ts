@@ -7,10 +7,9 @@
  */
 
 import { paceOf } from '../base/pace.ts';
-import { Refusal } from '../base/refusal.ts';
+import type { Refusal } from '../base/refusal.ts';
 import type { Context } from '../model/logical/context.ts';
 import { nothingEndedWarning } from '../model/logical/ended.ts';
-import { MARKS_FEATURE } from '../model/logical/ended-marks.ts';
 import { type Response, warned } from '../model/logical/request.ts';
 import type { MountEntry } from '../model/mounts/mount.ts';
 import { eachMount, eachMountInCluster } from '../model/mounts/walk.ts';
@@ -22,7 +21,7 @@ import { hasFailedOver, lastRestoreTime } from './dr/restores.ts';
 import { loadEpochs } from './performance/rows.ts';
 
 type Cluster = Pick<Context, 'epochs'> & { readonly tx: ReadTx };
-type Deletion = Cluster & Pick<Context, 'mount' | 'useFeature'>;
+type Deletion = Cluster & Pick<Context, 'mount'>;
 
 /**
  * Whether clients may hold items of `area` that this cluster has no trace of. A migrated cluster lacks the writes after the
@@ -33,25 +32,9 @@ export async function mayLackWrites(cluster: Cluster, area: StorageArea): Promis
   return (await inNamespace(cluster.tx, undefined).get(featureKey('local-imported-tokens'))) !== undefined;
 }
 
-/**
- * Whether the deletion of an unknown item may succeed. If a failover or restore may have lost the item, the deletion leaves a
- * marker, so that a later put-back does not bring the item back. That needs a feature flag, because older versions refuse such a
- * deletion and would ignore the marker.
- */
-export async function mayDeleteUnknown(call: Deletion): Promise<boolean> {
-  if (!(await mayHaveLost(call, call.mount))) return mayLackWrites(call, call.mount);
-  try {
-    await call.useFeature(MARKS_FEATURE);
-    return true;
-  } catch (error) {
-    if (error instanceof Refusal && error.status === 400) return false;
-    throw error;
-  }
-}
-
 /** Responds to the deletion of an unknown item: with a warning if the item may have been lost, and otherwise with `refusal`. */
 export async function deleteUnknownItem(call: Deletion, kind: string, refusal: Refusal): Promise<Response> {
-  if (await mayDeleteUnknown(call)) return warned([lostWarning(kind)]);
+  if (await mayLackWrites(call, call.mount)) return warned([lostWarning(kind)]);
   throw refusal;
 }
 

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Endpoint } from '@holdfast/api';
-import { MARKS_FEATURE } from '../model/logical/ended-marks.ts';
 import { pathInNamespace } from '../model/mounts/mount.ts';
 import { backendOf, findMount } from '../model/mounts/table.ts';
 import { HANDLERS } from '../node/handlers.ts';
@@ -198,19 +197,18 @@ test('every ending has a case or a reason, and no mistaken revocation succeeds s
 
 test('a restore or a switchover that cannot have lost the item changes no response, unlike a failover', async () => {
   const { sites, a, changedOn, restore } = await world();
-  const isGated = ({ vault }: Site) => vault.core.barrier.ledger.features().includes(MARKS_FEATURE);
   await restore();
-  assert.deepEqual([labelsOf(await changedOn(a)), isGated(a)], [[], false]);
+  assert.deepEqual(labelsOf(await changedOn(a)), []);
 
   await restore(() => a.write('unrelated/secret', { v: 1 }));
   await a.send('delete', `${DR}/stranded/${(await a.read(`${DR}/stranded`)).text('data.sets.0.id')}`);
-  assert.deepEqual([labelsOf(await changedOn(a)), isGated(a)], [[], false]);
+  assert.deepEqual(labelsOf(await changedOn(a)), []);
 
   const b = await sites.add('b');
   await sites.enable(a, b);
   await sites.settle(a.write(`${DR}/primary/demote`));
   await sites.settle(b.operate('promote'));
-  assert.deepEqual([labelsOf(await changedOn(b)), isGated(b)], [[], false]);
+  assert.deepEqual(labelsOf(await changedOn(b)), []);
 
   await sites.rejoin(b, a);
   await sites.part(b, a);

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ROLES } from '../backends/auth/approle/role.ts';
 import { restoreNote } from '../replication/dr/restores.ts';
-import { ABILITIES } from '../replication/link/program.ts';
 import { putOwn } from '../replication/skeleton/rows.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { ExclusiveGate } from '../storage/barrier/exclusive-gate.ts';
@@ -57,8 +56,6 @@ function displaceMarks({ vault }: Site): Promise<void> {
 }
 
 const UUID = '4a4a4a4a-4a4a-4a4a-4a4a-4a4a4a4a4a4a';
-
-const isGated = ({ vault }: Site) => vault.core.barrier.ledger.features().includes('local-ended-items');
 
 test('a lost certificate is revoked by its serial number, and stays on the CRL of its own issuer', async () => {
   const { sites, a, b, issue, listed, putBack } = await pair();
@@ -224,7 +221,6 @@ for (const isPlanned of [true, false])
     else regions.network.cut(a.address, b.address);
     await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
     assert.equal(await destroyed(b, 'auth/approle/role/app'), isPlanned ? '400' : '204 with a warning');
-    assert.equal(isGated(b), !isPlanned);
   });
 
 test("the response reveals nothing to a tenant about another tenant's secret ID", async () => {
@@ -415,32 +411,14 @@ test('a deletion counts however long after the loss, but not from before it', as
   assert.equal((await a.read('auth/approle/role/early')).status, 200);
 });
 
-test('what 0.3.0 refuses succeeds only behind the version gate', async () => {
+test('unknown items can be ended while the former primary is away', async () => {
   const { sites, a, b } = await pair();
   await sites.part(a, b);
   await sites.settle(b.operate('promote'));
-  const statuses = async () => [
+  const statuses = [
     (await b.send('delete', 'transit/keys/app')).status,
     (await b.send('update', 'auth/approle/role/app/secret-id/destroy', { secret_id: 's' })).status,
     (await b.send('update', 'sys/leases/revoke', { lease_id: 'pki/x' })).status,
   ];
-  const { features } = ABILITIES;
-  Object.assign(ABILITIES, { features: [] });
-  await sites.rejoin(b, a).finally(() => Object.assign(ABILITIES, { features }));
-  assert.deepEqual([await statuses(), isGated(b)], [[400, 400, 204], false]);
-  await sites.rejoin(b, a);
-  assert.deepEqual([await statuses(), isGated(b)], [[204, 204, 204], true]);
+  assert.deepEqual(statuses, [204, 204, 204]);
 });
-
-for (const isEarly of [true, false])
-  test(`a mark from ${isEarly ? 'before' : 'after'} the report of a stranded set starts the feature`, async () => {
-    const { sites, a, b, issue, putBack } = await pair();
-    await sites.part(a, b);
-    await issue('first');
-    await sites.settle(b.operate('promote'));
-    const revoke = () => b.write('sys/leases/revoke', { lease_id: 'pki/x' });
-    await (isEarly ? revoke() : putBack());
-    assert.equal(isGated(b), false);
-    await (isEarly ? putBack() : revoke());
-    assert.equal(isGated(b), true);
-  });

@@ -1,14 +1,11 @@
 /** What OpenBao has and Vault lacks: recursive lists, tokens that are bound to their login's address, check-and-set of metadata. */
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
 import { test } from 'node:test';
 import { text } from '../base/bytes.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { mountPrefix } from '../model/mounts/mount.ts';
-import { featureOfEntry } from '../model/mounts/restrictions.ts';
 import { findMount } from '../model/mounts/table.ts';
-import { featureKey } from '../storage/ledger/features.ts';
 import { RecoveryWorld } from '../testing/recovery.ts';
 
 async function start(mounts: Readonly<Record<string, string>>) {
@@ -21,10 +18,9 @@ async function start(mounts: Readonly<Record<string, string>>) {
   };
   const scan = (path: string, query: Request['query'] = {}, token = a.keys.root) =>
     ask('list', path, { token, query: { ...query, scan: ['true'] } });
-  const features = async () => Object.keys((await ask('read', 'sys/features')).data.in_use);
   const prefixOf = async (path: string) =>
     mountPrefix((await a.vault.core.store.read((tx) => findMount(tx, path)))?.mount ?? assert.fail());
-  return { world, a, ask, scan, features, prefixOf };
+  return { world, a, ask, scan, prefixOf };
 }
 
 test('a scan lists both versions of KV recursively, in pages, and in a snapshot', async () => {
@@ -108,13 +104,11 @@ test('a scan of namespaces names the descendants from its own namespace', async 
 });
 
 test('token_strictly_bind_ip binds service and batch tokens to the address of the login', async () => {
-  const { a, ask, features } = await start({});
+  const { a, ask } = await start({});
   await a.write('sys/auth/approle', { type: 'approle', local: true });
   const role = 'auth/approle/role/r';
   await a.write(role, { role_id: 'r', token_strictly_bind_ip: false });
-  assert.deepEqual(await features(), []);
   await a.write(role, { token_strictly_bind_ip: true });
-  assert.deepEqual(await features(), ['local-ip-bound-tokens']);
   assert.equal((await ask('update', role, { body: { token_bound_cidrs: '10.0.0.0/8' } })).status, 400);
   const login = async (remoteAddress: string, ofSecretId: Json = {}) => {
     const secret_id = (await a.write(`${role}/secret-id`, ofSecretId)).text('data.secret_id');
@@ -152,37 +146,6 @@ test('metadata_cas must match, and the secret or the mount can require it', asyn
     const answer = await ask(operation, `kv/${path}`, { body: { max_versions: 3, ...given } });
     assert.equal(answer.status, status, `${path} ${JSON.stringify(given)}`);
   }
-});
-
-test('a stored restriction is recognized, and its recovery starts the feature', async () => {
-  const { world, a, features, prefixOf } = await start({
-    kv: 'kv-v2',
-    'auth/approle': 'approle',
-    'auth/oidc': 'oidc',
-  });
-  const { store } = a.vault.core;
-  await a.write('auth/oidc/config', {
-    jwt_validation_pubkeys: [
-      generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'pem' }),
-    ],
-    provider_config: { provider: 'azure', fetch_groups: true },
-  });
-  await a.write('kv/data/a', { data: {} });
-  await a.write('kv/metadata/a', { metadata_cas_required: true });
-  await a.write('auth/approle/role/r', { token_strictly_bind_ip: true });
-  const snapshot = await world.snapshot(a);
-  for (const [mount, key, feature] of [
-    ['kv/', 'metadata/a', 'metadata-cas'],
-    ['auth/approle/', 'role/r', 'ip-bound-tokens'],
-    ['auth/oidc/', 'config', 'oidc-directory'],
-  ] as const) {
-    const whole = (await prefixOf(mount)) + key;
-    assert.equal(featureOfEntry(whole, await store.read((tx) => tx.get(whole))), feature);
-    await store.transact(async (tx) => tx.delete(featureKey(feature)));
-  }
-  await world.remove(a, 'kv/metadata/a', 'sys/auth/approle', 'sys/auth/oidc');
-  for (const path of ['kv/data/a', 'auth/approle/', 'auth/oidc/']) await snapshot.recover(path);
-  assert.deepEqual(await features(), ['ip-bound-tokens', 'metadata-cas', 'oidc-directory']);
 });
 
 test('parameters of a path are obeyed in the body, within the same policy rules', async () => {

@@ -223,6 +223,20 @@ test("a database plugin's lost users can be dropped after the put-back, also one
   await sites.until('both are dropped', () => `${[...database.users.keys()]}` === 'engine,app');
 });
 
+test('a connection that is put back without its catalog entry counts as a plugin in use', async () => {
+  const [sites, { plugins, entry }] = [new Sites(), new AcmeDatabase()];
+  sites.pluginsOf = () => plugins;
+  const { a, b } = await Sites.pair({}, sites);
+  await a.write('sys/mounts/db', { type: 'database' });
+  await sites.part(a, b);
+  await sites.settle(a.write('sys/plugins/catalog/database/acme', { command: 'acme', sha256: entry.sha256 }));
+  await sites.settle(a.write('db/config/shop', EXTERNAL_CONNECTION));
+  await sites.settle(b.operate('promote'));
+  await sites.rejoin(b, a);
+  await sites.settle(overwrite(b, ['db/config/shop']));
+  assert.ok(b.vault.core.barrier.ledger.features().includes('plugins'));
+});
+
 test('the doctor names the plugins that are in use and not registered', async () => {
   const [sites, { plugins, entry }] = [new Sites(), new AcmeDatabase()];
   sites.pluginsOf = () => new CachingPlugin().install(plugins);

@@ -2,10 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
-import { text } from '../base/bytes.ts';
 import type { Json } from '../model/logical/request.ts';
-import { mountPrefix } from '../model/mounts/mount.ts';
-import { findMount } from '../model/mounts/table.ts';
 import { compileAcl } from '../model/policy/compile.ts';
 import { parsePolicy } from '../model/policy/policy.ts';
 import { HANDLERS } from '../node/handlers.ts';
@@ -415,19 +412,4 @@ test('alias_metadata of a user becomes the custom metadata of a new alias', asyn
   assert.deepEqual((await site.read(`identity/entity/id/${entity}`)).at('data.aliases.0.custom_metadata'), {
     team: 'red',
   });
-});
-
-test('a user is stored in format 3 only while it has alias_metadata', async (t) => {
-  const site = await cluster(t);
-  const isFormat3 = async (body: Json) => {
-    await site.write('auth/userpass/users/ann', body);
-    return site.vault.core.store.read(async (tx) => {
-      const mount = (await findMount(tx, 'auth/userpass/'))?.mount;
-      const stored = mount && (await tx.get(`${mountPrefix(mount)}user/ann`));
-      assert.ok(stored);
-      return text(stored).startsWith('format 3\n');
-    });
-  };
-  assert.equal(await isFormat3({ password: 'p', alias_metadata: { team: 'red' } }), true);
-  assert.equal(await isFormat3({ alias_metadata: {} }), false);
 });

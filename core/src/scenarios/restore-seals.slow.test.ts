@@ -113,15 +113,6 @@ test('a strict snapshot keeps the present key shares on a cluster that has migra
   assert.ok(await hasData(a));
 });
 
-test('only a strict snapshot has a format that earlier releases refuse', async () => {
-  const formats: unknown[] = [];
-  for (const kind of ['shamir', 'auto', 'strict'] as const) {
-    const { state } = (await lostCluster(kind)).snapshot;
-    formats.push(/"format":(\d)/.exec(text(state.subarray(0, 40).filter((byte) => byte < 0x80)))?.[1]);
-  }
-  assert.deepEqual(formats, ['1', '1', '2']);
-});
-
 async function rekey(sites: SealedSites, site: SealedSite): Promise<void> {
   const path = site.seal.settings.wrappers.length === 0 ? 'sys/rekey' : 'sys/rekey-recovery-key';
   const nonce = (

@@ -42,9 +42,11 @@ test('only an unfinished storage uses a feature that earlier versions refuse', a
   const sites = new SealedSites();
   const a = await sites.site('a', 'auto');
   await assert.rejects(selfInitWith(sites, a, 'no/such/path'), /has not finished/);
-  assert.deepEqual(a.vault.core.barrier.ledger.features(), ['local-unfinished-initialization']);
+  const isUnfinished = () =>
+    a.vault.core.barrier.ledger.features().includes('local-unfinished-initialization');
+  assert.equal(isUnfinished(), true);
   await selfInitWith(sites, a, 'auth/token/create-orphan');
-  assert.deepEqual(a.vault.core.barrier.ledger.features(), []);
+  assert.equal(isUnfinished(), false);
   assert.equal((await a.read('sys/import/journal/none')).at('data.setup'), 'self-initialized');
 });
 

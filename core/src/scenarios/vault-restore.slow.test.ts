@@ -255,7 +255,6 @@ test('the auto seal of the source needs no shares, the conversion outlasts its r
   assert.partialDeepStrictEqual(converting, { sealed: true, restore: { state: 'converting' } });
   await cluster.serves('converted');
   assert.equal((await cluster.sealStatus())['recovery_strict'], true);
-  assert.ok(cluster.leader.vault.core.barrier.ledger.features().includes('adopted-recovery-keys'));
   refused(
     await cluster.ceremony('sys/generate-root', 'attempt', [WRONG, ...vault.shares.slice(3)]),
     /submit all of them again/,

@@ -2,6 +2,7 @@
 
 import { FETCH_KEYS_MAX, RECORD_OPS_MAX } from '../../../core/src/base/limits.ts';
 import { DR_CODEC, type Frame } from '../../../core/src/replication/dr/protocol/frames.ts';
+import { ABILITIES } from '../../../core/src/replication/link/program.ts';
 import type { Epoch, Head } from '../../../core/src/storage/ledger/ledger.ts';
 import { encodeRecord } from '../../../core/src/storage/ledger/wal/record.ts';
 
@@ -50,7 +51,8 @@ export function frameSeeds(): readonly Uint8Array[] {
   const frames: readonly Frame[] = [
     {
       kind: 'hello',
-      version: 1,
+      version: 5,
+      abilities: ABILITIES,
       software: '0.1.0',
       purpose: 'follow',
       setId: 's1',

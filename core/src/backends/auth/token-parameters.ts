@@ -7,7 +7,6 @@ import { seconds } from '../../base/time.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
 import type { Grant, Request } from '../../model/logical/request.ts';
-import type { DocumentFormat } from '../../storage/barrier/json-entry.ts';
 
 export type TokenParameters = {
   /** ms; 0 leaves it to the mount or the system. */
@@ -132,12 +131,4 @@ export function shownTokenFields(parameters: TokenParameters): Readonly<Record<s
     token_ttl: seconds(parameters.ttlMs),
     token_type: parameters.type,
   };
-}
-
-/**
- * Returns the storage format version for a role or user with these parameters. Alias metadata needs the newer format, because a
- * templated policy that denies access may depend on it.
- */
-export function formatOf(parameters: TokenParameters): DocumentFormat {
-  return parameters.aliasCustomMetadata === undefined ? 2 : 3;
 }

@@ -35,23 +35,17 @@ export class Hold {
   }
 
   /**
-   * Throws Refusal 400 on a performance secondary, or if `complete` could not stop every node and DR secondary now. A dry run
+   * Throws Refusal 400 on a performance secondary, or if `complete` could not stop every DR secondary now. A dry run
    * stops none, so it skips the second check.
    */
   async check(isDryRun = false): Promise<void> {
-    const { store, replication } = this.#deps.core;
+    const { replication } = this.#deps.core;
     if (replication.performance.mode() === 'secondary')
       throw badRequest('a performance secondary cannot export: export from its primary');
-    if (isDryRun) return;
-    const older = await store.read((tx) => replication.versionGate.blockers(tx, MARKER));
-    const blockers =
-      older.length > 0 || (await replication.guard.areAllSecondariesFollowing())
-        ? older
-        : ['a DR secondary does not follow (see "holdfast operator dr status")'];
-    if (blockers.length > 0)
-      throw badRequest(
-        `an export must stop every node and DR secondary, but ${blockers.join('; ')}. Start, upgrade or remove them`,
-      );
+    if (isDryRun || (await replication.guard.areAllSecondariesFollowing())) return;
+    throw badRequest(
+      'an export must stop every DR secondary, but a DR secondary does not follow (see "holdfast operator dr status"). Start or remove it',
+    );
   }
 
   /** Starts the hold. The role change lets calls to external systems and their writes finish first. */

@@ -4,19 +4,17 @@
  * `key` from the snapshot. In strict mode, recovery keys authorize operations but cannot decrypt the root key.
  */
 import type { Bytes } from '../../base/bytes.ts';
-import { firstUseOf } from '../../replication/link/first-use.ts';
 import { hasAutoSeal, isStrict } from '../../replication/skeleton/own-seal.ts';
 import type { Core } from '../../requests/kernel/core.ts';
 import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../storage/barrier/barrier.ts';
 import { jsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { Entry } from '../../storage/engine/engine.ts';
-import { featureKey } from '../../storage/ledger/features.ts';
 import { type AdoptedShares, adoptShares } from '../../storage/seal/adopted-shares.ts';
 import type { SealSettings } from '../../storage/seal/key-wrapper.ts';
 
 /** `entries` are for one transaction, and `nonce` names the set of shares. */
 export function sealEntriesFor(
-  core: Pick<Core, 'env' | 'config' | 'seal'>,
+  core: Pick<Core, 'env' | 'seal'>,
   seals: SealSettings | undefined,
   shares: AdoptedShares,
   rootKey: Bytes,
@@ -28,7 +26,5 @@ export function sealEntriesFor(
     { key: SEAL_CONFIG_KEY, value: jsonEntry(config) },
     { key: SEALED_ROOT_KEY, value: sealedRootKey },
   ];
-  if (config.keyFingerprint !== undefined)
-    entries.push({ key: featureKey('adopted-recovery-keys'), value: jsonEntry(firstUseOf(core)) });
   return { nonce: config.nonce, entries };
 }

@@ -26,7 +26,6 @@ test('a mount without its plugin keeps its entries and leases, serves nothing, a
   source.lease(lease.lease_id, token);
   const { site, call, listed, stored } = await kept(t, source, ['nomad/']);
   assert.deepEqual(await listed('mounts'), ['mq/']);
-  assert.ok(site.vault.core.barrier.ledger.features().includes('closed-items'));
   assert.partialDeepStrictEqual((await site.read('sys/mounts/mq')).at('data'), {
     type: 'rabbitmq',
     closed: true,

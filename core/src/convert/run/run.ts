@@ -116,6 +116,7 @@ export class Run {
     await this.#item(TABLES_RANK, SYSTEM, async (attempt) => {
       const { tx, env, inputs, findings } = attempt;
       inputs?.addUntracked();
+      await writer.markData(tx);
       const failure = await attempt.failureOf(async () => {
         tables = await convertTables({
           ...tablesReporter(attempt, leftOut),
@@ -227,10 +228,9 @@ export class Run {
 
   /** Closes the mounts that closed items may have restricted. This runs last, so that no item depends on it. */
   #closeMounts(): Promise<void> {
-    const { writer, pace } = this.#deps;
+    const { pace } = this.#deps;
     return this.#item(CLOSED_MOUNTS_RANK, SYSTEM, async (attempt) => {
       attempt.inputs?.addUntracked();
-      await writer.useFeature(attempt.tx, 'closed-items');
       for (const [accessor, path] of this.#closes) {
         await closeMount(attempt, accessor, path);
         await pace();

@@ -360,7 +360,7 @@ function discard({ keys, snapshot }: Pulled): Promise<void> {
 
 /** The entries of this cluster that no conversion writes. */
 function isKept(key: string): boolean {
-  return key.startsWith(SOURCE_PREFIX) || key === featureKey('adopted-recovery-keys');
+  return key.startsWith(SOURCE_PREFIX);
 }
 
 /** Rethrows a seal error. The key service's response goes only to the log. */

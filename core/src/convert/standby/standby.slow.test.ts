@@ -8,9 +8,8 @@ import type { Json } from '../../model/logical/request.ts';
 import { CATALOG_PREFIX, putCatalogEntry } from '../../model/mounts/external-plugins.ts';
 import { createRootToken } from '../../model/tokens/create.ts';
 import { graceAt } from '../../model/tokens/grace.ts';
-import { ROLE_KEY } from '../../replication/dr/rows.ts';
 import { SOURCE_PREFIX } from '../../replication/dr/source/rows.ts';
-import { formatOfEntry } from '../../storage/barrier/json-entry.ts';
+import { LOCAL_MARK } from '../../storage/ledger/features.ts';
 import { TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { FIRST, SECOND, SourceCluster } from '../../testing/convert/source-cluster.ts';
 import { accepted, TokenSource } from '../../testing/convert/token-source.ts';
@@ -155,10 +154,7 @@ test('a standby reports as a DR secondary, and becomes an ordinary primary', asy
   source.kv.put('app', { value: 'two' });
   await pulls();
   assert.equal(await isQuorum(source.vault.shares), true);
-  assert.equal(
-    formatOfEntry((await site.vault.core.barrier.read((tx) => tx.get(ROLE_KEY))) ?? assert.fail()),
-    4,
-  );
+  assert.ok(site.vault.core.barrier.ledger.features().includes(LOCAL_MARK), 'a pull keeps the data marked');
   assert.equal((await site.read('sys/health')).status, 472);
   refused(await site.read('kv/app'), /path disabled/);
   const fields =
@@ -341,7 +337,6 @@ test('an auto seal needs no holders, and a new recovery key follows', async (t) 
   await sites.reopen(site);
   await pulls();
   assert.deepEqual([await isQuorum(old), await isQuorum(source.vault.shares)], [false, true]);
-  assert.ok(site.vault.core.barrier.ledger.features().includes('adopted-recovery-keys'));
 });
 
 test('a sealed namespace needs its own shares, once', async (t) => {

@@ -10,7 +10,7 @@ import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
 import { createAuditBroker } from './devices.ts';
-import { addAuditEntry, newAuditEntry, removeAuditEntry } from './table.ts';
+import { addAuditEntry, newAuditEntry } from './table.ts';
 
 const regex: CompileRegex = (source) => {
   const pattern = new RegExp(source);
@@ -165,17 +165,8 @@ test('options that cannot be obeyed are refused', async () => {
   for (const [options, message] of rows) await assert.rejects(enable('x', options), { status: 400, message });
 });
 
-test('the table is in format 3 only while a device has such an option', async () => {
-  const { store, enable, stored } = world();
-  await enable('plain', { filter: '', fallback: 'false' });
-  const entry = await enable('kv', { filter: 'mount_type == kv' });
-  assert.match(await stored(), /^format 3\n/);
-  await store.transact((tx) => removeAuditEntry(tx, entry));
-  assert.match(await stored(), /^\[/);
-});
-
 test('of the options that 0.1.0 stored, valid ones are obeyed, and invalid ones leave every line in', async () => {
-  const { env, store, broker, entryOf, enable, paths, stored } = world();
+  const { env, store, broker, entryOf, paths } = world();
   const old = Object.entries({ valid: 'mount_type == kv', invalid: 'kv only' }).map(([path, filter]) => {
     const { format: _, ...row } = entryOf(path, { filter });
     return row;
@@ -185,6 +176,4 @@ test('of the options that 0.1.0 stored, valid ones are obeyed, and invalid ones 
   for (const type of ['kv', 'ssh']) await broker.request(record(type));
   assert.deepEqual([paths('valid'), paths('invalid')], [['kv/a'], ['kv/a', 'ssh/a']]);
   assert.ok(env.log.lines.some(({ level, message }) => level === 'error' && /invalid options/.test(message)));
-  await enable('plain', {});
-  assert.match(await stored(), /^\[/);
 });

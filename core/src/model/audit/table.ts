@@ -100,5 +100,5 @@ export async function removeAuditEntry(tx: Tx, entry: AuditEntry): Promise<void>
 
 function putRows(tx: Tx, local: boolean, all: readonly AuditEntry[]): void {
   if (all.length === 0) tx.delete(tableKey(local));
-  else putJson(tx, tableKey(local), all, all.some(({ format }) => format === 3) ? 3 : 2);
+  else putJson(tx, tableKey(local), all);
 }

@@ -14,8 +14,6 @@ export type Drain = {
   readonly announce?: () => Promise<unknown>;
   /** If set, the stop also waits for long requests that call no external system. */
   readonly waitsForRequests?: boolean;
-  /** After `announce`, running calls get only REQUESTS_DRAIN_MS_MAX to finish. */
-  readonly isBrief?: boolean;
 };
 
 /** Runs `stop` once the calls to external systems have ended, or have been recorded as interrupted. */

@@ -47,7 +47,7 @@ export type GroupAlias = Migrated & {
   readonly id: string;
   readonly mountAccessor: string;
   readonly name: string;
-  /** Set for a local mount, which may be that of another cluster. Storing it needs the feature `group-aliases-local`. */
+  /** Set for a local mount, which may be that of another cluster. */
   readonly local?: boolean | undefined;
   /** ms since 1970. */
   readonly creationTime: number;
@@ -471,8 +471,8 @@ function rowsOf({ joined, left }: Change): number {
 }
 
 /**
- * Whether the group's members must move into shards. The feature `large-groups` starts only with a write that cannot fit
- * otherwise, so no write that 0.3.0 accepts needs the version gate.
+ * Whether the group's members must move into shards. The flag `large-groups` starts with a write that cannot fit otherwise.
+ * From then on, a group also moves before it reaches that limit.
  */
 async function needsShards(
   tx: ReadTx,

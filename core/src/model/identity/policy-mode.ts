@@ -1,7 +1,6 @@
 /**
  * The group policy application mode. By default a group's policies apply only to members from its own namespace and its
- * ancestors; in the mode `any`, to members from all namespaces. Storing `any` needs the feature `group-policy-any`, because an
- * older version would ignore a group's deny policy.
+ * ancestors; in the mode `any`, to members from all namespaces.
  */
 import type { ReadTx } from '../../storage/barrier/store.ts';
 

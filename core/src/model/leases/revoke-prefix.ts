@@ -10,7 +10,6 @@ import { stopwatch } from '../../base/stopwatch.ts';
 import { readUnvalidated, transactInBatches } from '../../storage/barrier/bulk.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
-import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
 import { lookupTokenById } from '../tokens/lookup.ts';
@@ -27,8 +26,6 @@ import { type RevokeOutcome, revokeLease } from './revoke.ts';
 
 /** Revocations of prefixes that need more than one transaction. */
 export const JOBS = 'local/lease/revoking/';
-/** The feature flag that is set while a job releases leases. An older version would continue the job by revoking their secrets. */
-const RELEASING: Feature = 'local-released-leases';
 
 export type PrefixJob = {
   /** Lease id prefix, ends with "/". */
@@ -54,8 +51,6 @@ export type PrefixRevocation = {
   readonly owner?: LeaseOwner;
   /** Drops the leases of secrets without revoking them, as `releaseLease` does. */
   readonly releases?: boolean;
-  /** Turns on a feature flag. It is called if releasing the leases needs a background job. */
-  readonly useFeature?: (feature: Feature) => Promise<void>;
   /** Maximum leases ended in this transaction; never more than REVOCATION_LEASES_INLINE_MAX. */
   readonly leasesMax?: number;
 };
@@ -68,7 +63,7 @@ export async function revokePrefix(
   tx: Tx,
   deps: TokenDeps,
   prefix: string,
-  { force, owner, releases, useFeature, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
+  { force, owner, releases, leasesMax = REVOCATION_LEASES_INLINE_MAX }: PrefixRevocation,
 ): Promise<{ readonly revoked: number; readonly more: boolean }> {
   const revoked = stopwatch(deps.env, force ? 'vault.expire.revoke-force' : 'vault.expire.revoke-prefix');
   if (!prefix.endsWith('/')) {
@@ -89,7 +84,6 @@ export async function revokePrefix(
   if (keys.length > 0) tx.afterCommit(revoked);
   const beyond = keys.length === limit;
   if (beyond) {
-    if (releases) await useFeature?.(RELEASING);
     const before = deps.env.clock.now();
     await addRevokedPrefix(tx, { prefix: folder, before, owner });
     const after = keys.at(-1)?.slice(LEASE_PREFIX.length);
@@ -164,8 +158,6 @@ export async function stepPrefixJob(
     if (!sameJson(await getJson(tx, key), job)) return;
     if (ids.length === limit) return putJson(tx, key, { ...job, after: ids.at(-1) } satisfies PrefixJob);
     tx.delete(key);
-    if ((await tx.get(featureKey(RELEASING))) !== undefined && !(await isReleasing(tx)))
-      tx.delete(featureKey(RELEASING));
     await dropRevokedPrefix(tx, job.prefix, job.owner);
   });
   return Math.max(1, ids.length);
@@ -180,11 +172,6 @@ export function prefixJobs(tx: ReadTx): Promise<readonly string[]> {
 export async function coversEngines(tx: ReadTx, keys: readonly string[]): Promise<boolean> {
   const jobs = await Promise.all(keys.map((key) => getJson<PrefixJob>(tx, key)));
   return jobs.some((job) => job !== undefined && !`/${job.prefix}`.includes('/auth/'));
-}
-
-async function isReleasing(tx: ReadTx): Promise<boolean> {
-  const jobs = await Promise.all((await prefixJobs(tx)).map((key) => getJson<PrefixJob>(tx, key)));
-  return jobs.some((job) => job?.releasesAfter !== undefined);
 }
 
 async function revokeOwned(

@@ -83,8 +83,8 @@ export type Context<E extends Endpoint = Endpoint> = {
   /** Every type of engine and auth method. */
   readonly backends: readonly Backend[];
   /**
-   * Turns on a feature flag in this transaction, before data is stored that older versions would misread. Refusal 400 while a
-   * node or secondary does not support the feature.
+   * Turns on a feature (`ledger/features.ts`) in the transaction that stores its data. Refusal 400 while a node or secondary
+   * does not support it.
    */
   readonly useFeature: (feature: Feature) => Promise<void>;
   /**

@@ -12,14 +12,11 @@ import type { Env } from '../../base/env.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import type { Feature } from '../../storage/ledger/features.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
 import type { EndedItem, Fork } from './ended.ts';
 
 /** A mark has the WAL head that preceded it, because the clocks of two clusters cannot order it against a lost write. */
 type Mark = Fork & { readonly hash: string };
-
-export const MARKS_FEATURE: Feature = 'local-ended-items';
 
 /** The storage prefix, next to the other marks that put-back reads. */
 const ENDED = 'local/core/mended/ended/';
@@ -44,10 +41,6 @@ export async function wasEnded(
   const since = marks.filter(({ epoch, index }) => !fork || epoch > fork.epoch || index >= fork.index);
   if (since.some((mark) => mark.hash === hash)) return 'yes';
   return since.length < BUCKET_MARKS_MAX ? 'no' : 'perhaps';
-}
-
-export async function hasEndedMarks(tx: ReadTx): Promise<boolean> {
-  return (await tx.scan(ENDED, 1)).length > 0;
 }
 
 async function bucketOf(tx: ReadTx, { crypto }: Env, { scope, name }: EndedItem) {

@@ -11,13 +11,7 @@ import type { Env } from '../../base/env.ts';
 import { isIdentifier } from '../../base/identifier.ts';
 import { sameJson } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';
-import {
-  type DocumentFormat,
-  formatOfEntry,
-  getJson,
-  jsonEntry,
-  parseJsonEntry,
-} from '../../storage/barrier/json-entry.ts';
+import { getJson, jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { Context } from './context.ts';
@@ -249,9 +243,7 @@ export function recoverableDocuments<T extends object>(
         ...(isCopy && 'name' in past && { name: to }),
         ...changed?.({ env: at.env, here: await getJson<T>(at.view, stored + to), isCopy }),
       };
-      // It was parsed, so this version knows its format.
-      const format = formatOfEntry(value) as DocumentFormat;
-      const plan = await planByRule(at, rules, new Map([[stored + to, jsonEntry(document, format)]]));
+      const plan = await planByRule(at, rules, new Map([[stored + to, jsonEntry(document)]]));
       const isUnchanged = isCopy || sameJson(document, parseJsonEntry(original));
       return plan && { ...plan, remarks, withLaterCredential: isUnchanged ? undefined : original };
     },

@@ -6,12 +6,7 @@
 import type { Bytes } from '../../base/bytes.ts';
 import { sameJson } from '../../base/json.ts';
 import { paceOf } from '../../base/pace.ts';
-import {
-  type DocumentFormat,
-  formatOfEntry,
-  jsonEntry,
-  parseJsonEntry,
-} from '../../storage/barrier/json-entry.ts';
+import { jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { RecoverKey, RecoveryContext } from './recovery.ts';
 
 export type CredentialFields<T> = {
@@ -54,9 +49,7 @@ export async function withReplacements<T extends object>(
       const kept = Object.fromEntries(
         [...credentials, ...relatedFields].map((field) => [field, version[field]]),
       );
-      // Both were parsed, so this version knows their formats.
-      const format = Math.max(formatOfEntry(value), formatOfEntry(stored)) as DocumentFormat;
-      return jsonEntry({ ...past, ...kept }, format);
+      return jsonEntry({ ...past, ...kept });
     }
     undecided = undecided.filter((read) => !isSet(read(version)));
     if (undecided.length === 0) break;

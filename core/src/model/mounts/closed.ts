@@ -1,6 +1,6 @@
 /**
  * Closed items: data that a migration from Vault or OpenBao (the source) could not convert. It is stored for operators to
- * inspect, and is never served (docs/formats/closed-items.md). Storing any of it needs the feature `closed-items`.
+ * inspect, and is never served (docs/formats/closed-items.md).
  *
  * No access decision reads a closed item. Whatever its absence would allow is refused by a substitute that the conversion wrote,
  * such as a disabled entity, or by a mount that is marked as closed. So deleting one grants nothing, and a performance secondary

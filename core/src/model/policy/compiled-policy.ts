@@ -34,7 +34,6 @@ export type CompiledPolicy = {
   readonly expiries: readonly number[] | undefined;
   /** Set for a policy with `isClosed` that cannot be parsed. It must be assumed to deny everything. */
   readonly isUnreadable: boolean;
-  readonly hasNewSyntax: boolean;
   readonly bytes: number;
 };
 
@@ -158,7 +157,6 @@ function* compilePolicy(
     warnings: detached(warnings),
     expiries,
     isUnreadable: parsed === undefined,
-    hasNewSyntax: parsed?.hasNewSyntax === true,
     bytes,
   };
 }

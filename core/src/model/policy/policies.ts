@@ -17,10 +17,7 @@ export const POLICY_PREFIX = 'shared/core/policy/acl/';
 /** Keys read at a time. It only limits memory. */
 const SCAN_PAGE = 1000;
 
-/**
- * The optional settings of a policy. Older versions would ignore them, so storing one turns on a feature flag that keeps those
- * versions from using the data.
- */
+/** The optional settings of a policy. */
 export type PolicySettings = Matching & {
   /** RFC 3339. */
   readonly expiration?: string | undefined;
@@ -104,14 +101,11 @@ export async function putPolicy(
   if (lower === '') throw badRequest('policy name must be provided in the URL');
   if (IMMUTABLE_POLICIES.has(lower)) throw badRequest(`cannot update "${lower}" policy`);
   const source = { ...settings, name: lower, text, prefix: '' };
-  const { warnings, hasNewSyntax } = await compiledPolicy(memory, tx.namespace, source, pace);
+  const { warnings } = await compiledPolicy(memory, tx.namespace, source, pace);
   const { expiration, ...others } = settingsOf(settings);
-  const features: Feature[] = [];
-  if (expiration !== undefined) features.push('policy-expiry');
-  if (hasNewSyntax || Object.values(others).some(Boolean)) features.push('policy-settings');
-  for (const feature of features) {
-    assert(useFeature !== undefined, 'a policy that older versions would misread passes the version gate');
-    await useFeature(feature);
+  if (expiration !== undefined) {
+    assert(useFeature !== undefined, 'a policy that expires sets the flag that `listLivePolicies` reads');
+    await useFeature('policy-expiry');
   }
   const { version, modified } = settings;
   putJson(tx, keyOf(lower), { policy: text, ...others, expiration, version, modified });

@@ -42,8 +42,6 @@ export type ParsedPolicy = {
   readonly rules: readonly PathRule[];
   /** Warnings for its author. */
   readonly warnings: readonly string[];
-  /** The policy uses `scan` or `expiration`, which versions before 0.4.0 cannot parse. */
-  readonly hasNewSyntax: boolean;
 };
 
 const TOP_KEYS = new Set(['name', 'path']);
@@ -110,14 +108,12 @@ export function* readPolicy(
 ): Steps<ParsedPolicy> {
   try {
     const rules: PathRule[] = [];
-    let hasNewSyntax = false;
     // Syntax errors and unknown keys are reported first, wherever they occur.
     const mistakes: unknown[] = [];
     const root = yield* hclTree(source, function* (item) {
       try {
         for (const { labels, body } of eachBlock({ items: mistakes.length > 0 ? [] : [item] }, 'path', 1)) {
           rules.push(yield* (isClosed ? closedRule : pathRule)(labels[0] ?? '', body, granted));
-          hasNewSyntax ||= body.items.some(isNewSyntax);
           if (rules.length % STEP_RULES === 0) yield;
         }
       } catch (mistake) {
@@ -135,7 +131,7 @@ export function* readPolicy(
         : [
             `The policy sets "${twice.text}" twice (line ${twice.position.line}): lists are merged, and otherwise the last value is used.`,
           ];
-    return { rules, warnings, hasNewSyntax };
+    return { rules, warnings };
   } catch (error) {
     if (error instanceof HclError) throw badRequest(`failed to parse policy: ${hclErrorText(error)}`);
     if (error instanceof PolicyError)
@@ -186,13 +182,6 @@ function* closedRule(path: string, body: HclObject, granted: Map<string, Permiss
     if (!(error instanceof PolicyError) || template === undefined) throw error;
     return { path: template, permissions: DENY };
   }
-}
-
-function isNewSyntax({ keys, value }: HclObject['items'][number]): boolean {
-  const key = keys[0]?.text;
-  return key === 'capabilities'
-    ? listed(value).some((one) => one.kind === 'string' && one.value === 'scan')
-    : key === 'expiration';
 }
 
 function expirationOf(body: HclObject): number {

@@ -66,9 +66,7 @@ export type ReplicationDeps = SkeletonDeps & {
    */
   readonly versionGate?: () => {
     useIfSupported(tx: Tx, feature: Feature): Promise<void>;
-    check(tx: ReadTx, feature: Feature): Promise<void>;
     use(tx: Tx, feature: Feature): Promise<void>;
-    remember(): Promise<void>;
     nodesLack(): readonly string[];
   };
   /** Returns the nodes of this cluster that lack a plugin binary. */

@@ -75,7 +75,6 @@ export function runHousekeeping(
       await trimLog(env, barrier.ledger, readers, config.logRetainedBytesMax ?? LOG_RETAINED_BYTES_MAX);
       if (!isPurging) purge(readers);
       await saveLastQuorum(deps);
-      await deps.versionGate?.().remember();
       await dropEmptySets();
     },
     failure: ['error', 'could not trim the WAL; retrying'],

@@ -58,10 +58,9 @@ export type PeerRequest =
       /** The switchover target, which is the caller. */
       readonly heir: Peer;
       readonly activation: ActivationPayload;
-      /** The target accepts forwarded requests. Release 0.1.0 does not. */
-      readonly takesRequests?: true;
-      /** The target waits while the primary drains its calls to external systems. Earlier releases do not. */
-      readonly awaitsCalls?: true;
+      /** A primary of 0.5.0 forwards requests to the target, and drains its calls to external systems, only if these are set. */
+      readonly takesRequests: true;
+      readonly awaitsCalls: true;
     }
   /** Gives the primary the credentials with which it will follow the caller after an automatic failover. */
   | { readonly kind: 'agree-failover'; readonly heir: Peer; readonly activation: ActivationPayload }

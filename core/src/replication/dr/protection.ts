@@ -47,7 +47,6 @@ export interface DrProtection {
 type DrSecondary = {
   readonly clusterId: string;
   readonly clusterAddresses: readonly string[];
-  readonly features: readonly string[];
   readonly hasAutoSeal: boolean;
   /** The secondary has the WAL up to this index on its disk; -1 while it compares its data. */
   readonly durable: number;
@@ -82,10 +81,9 @@ export function createDrProtection({ deps, state, guard, keys: keyGuard }: DrPar
     settled: () => state.settled(),
     members: () => keyGuard.members(),
     secondaries: () =>
-      state.sessions().map(({ clusterId, clusterAddresses, abilities, seal, durable = -1 }) => ({
+      state.sessions().map(({ clusterId, clusterAddresses, seal, durable = -1 }) => ({
         clusterId,
         clusterAddresses,
-        features: abilities.features,
         hasAutoSeal: (seal?.type ?? 'shamir') !== 'shamir',
         durable,
       })),

@@ -19,13 +19,11 @@ import { isLegal, type Mode, type Role, type Transition } from './role.ts';
 import {
   DISABLED,
   type FencedState,
-  failoverIn,
   fenceIn,
   ROLE_KEY,
   type RoleRow,
   type Succession,
   type Successor,
-  sourceIn,
 } from './rows.ts';
 
 type RowOf<M extends Mode> = Extract<RoleRow, { readonly mode: M }>;
@@ -167,13 +165,9 @@ export async function readRole(tx: ReadTx): Promise<RoleRow> {
   return isStandIn && row.fence?.epoch === undefined ? { ...row, fence: undefined } : row;
 }
 
-/**
- * Encodes a row for disk and snapshots. The row of a warm standby, or with automatic failover on, gets a newer entry format that
- * earlier releases cannot read. They would promote a warm standby with a half-applied snapshot, or ignore the witness.
- */
+/** Encodes a row for disk and snapshots. */
 export function storedForm(row: RoleRow): Bytes {
-  const isRestricted = sourceIn(row) !== undefined || failoverIn(row)?.mode === 'on';
-  return jsonEntry(renamed(withStandInFence(row), STORED_NAMES), isRestricted ? 4 : 2);
+  return jsonEntry(renamed(withStandInFence(row), STORED_NAMES));
 }
 
 /** A node of 0.5.0 would ignore `demoting` when it takes over, so the stored row also has a fence that nobody reported. */

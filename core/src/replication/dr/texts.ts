@@ -31,8 +31,6 @@ export const TEXT = {
     `This cluster holds writes that the primary does not have: ${walEntries(records)} or more, last written ${written}. They are kept as a stranded set before the primary's data replaces them.`,
   replacesAll: (names: string, written: string) =>
     `All data of this cluster is replaced and NOT kept, because it has no history in common with the primary: ${names}, last written ${written}. Until the first synchronization has finished, secondary/disable brings it back.`,
-  strictNeedsUpgrade:
-    'the recovery keys of this replication set are strict, so a secondary needs an auto seal: upgrade the secondary and configure one',
   strictnessLost:
     "The primary's key shares are not strict: a quorum of them can decrypt the data of this cluster without its key service.",
   needsForce: (obstacles: readonly string[]) => `only "force" goes past this: ${obstacles.join(' ')}`,

@@ -5,8 +5,9 @@
 
 import type { Env } from '../../base/env.ts';
 import { putJson } from '../../storage/barrier/json-entry.ts';
+import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
-import { type Feature, featureKey } from '../../storage/ledger/features.ts';
+import { type Feature, featureKey, LOCAL_MARK, SHARED_MARK } from '../../storage/ledger/features.ts';
 import { buildOf } from './program.ts';
 
 /** The entry of a feature. `time` is Unix time in ms. */
@@ -31,4 +32,10 @@ export async function storeFirstUse(program: Program, tx: Tx, feature: Feature):
       .named('core')
       .write('info', 'a feature is now in use; older versions refuse this data', { feature }),
   );
+}
+
+/** Marks the data, so that versions before 0.5.0 refuse it. A performance secondary gets the shared mark from its primary. */
+export async function markData(program: Program, tx: Tx): Promise<void> {
+  for (const mark of (await isSetReadOnly(tx)) ? [LOCAL_MARK] : [LOCAL_MARK, SHARED_MARK])
+    if ((await tx.get(featureKey(mark))) === undefined) putJson(tx, featureKey(mark), firstUseOf(program));
 }

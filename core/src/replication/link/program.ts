@@ -1,6 +1,6 @@
 /** Which build a cluster runs, and which data that build can serve. Both sides send this in the handshake. */
 import { BACKEND_TYPES } from '@holdfast/api/backend-types';
-import { FEATURES, type Features } from '../../storage/ledger/features.ts';
+import { FEATURES, type Features, LOCAL_MARK } from '../../storage/ledger/features.ts';
 
 export type Abilities = {
   /** The newest data format that it reads (docs/formats). */
@@ -8,28 +8,6 @@ export type Abilities = {
   /** Types of secrets engines, and of auth methods with the prefix `auth/`. */
   readonly types: readonly string[];
   readonly features: Features;
-};
-
-type Greeting = {
-  readonly version: number;
-  readonly software: string;
-  readonly abilities?: Abilities | undefined;
-};
-
-const FORMAT_1: Abilities = {
-  format: 1,
-  types: ['cubbyhole', 'identity', 'kv', 'system', 'auth/token', 'auth/userpass'],
-  features: [],
-};
-
-const FORMAT_2: Abilities = {
-  format: 2,
-  types: [
-    ...FORMAT_1.types,
-    ...['database', 'pki', 'ssh', 'totp', 'transit'],
-    ...['auth/approle', 'auth/cert', 'auth/jwt', 'auth/kubernetes', 'auth/oidc'],
-  ],
-  features: [],
 };
 
 /** The abilities of this build. */
@@ -42,12 +20,14 @@ export const ABILITIES: Abilities = {
   features: FEATURES,
 };
 
-/** Releases that read an older format have only the Shamir seal. */
-export const AUTO_UNSEAL_FORMAT = 3;
+/** Whether a peer with these features runs 0.5.0 or later. Names are compared, because development builds share a version number. */
+export function isSupportedPeer(features: Features): boolean {
+  return features.includes(LOCAL_MARK);
+}
 
-/** Returns a peer's abilities. Two releases call themselves 0.1.0 and send none: the first uses protocol version 1, the second 3. */
-export function abilitiesOf({ version, abilities }: Greeting): Abilities {
-  return abilities ?? (version < 3 ? FORMAT_1 : FORMAT_2);
+/** The message for refusing a peer that is older than 0.5.0. `software` is the build that it names. */
+export function unsupportedPeerText(role: 'primary' | 'secondary', software: string): string {
+  return `the ${role} runs ${softwareOf({ software })}, and this version replicates only with 0.5.0 or later: upgrade both sites to 0.5.0 first, or stop both sites and start both on this version`;
 }
 
 /** The message for refusing a node or secondary that lacks features. */
@@ -56,9 +36,8 @@ export function tooOldText(who: string, lacking: Features): string {
 }
 
 /** Returns the build that a peer names in its handshake frame, for display. */
-export function softwareOf({ version, software, abilities }: Greeting): string {
-  const shown = software.replace(/\p{C}/gu, '');
-  return abilities === undefined ? `${shown} (link version ${version})` : shown;
+export function softwareOf({ software }: { readonly software: string }): string {
+  return software.replace(/\p{C}/gu, '');
 }
 
 export function buildOf(config: { readonly version: string; readonly build?: string }): string {

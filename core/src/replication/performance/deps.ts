@@ -8,7 +8,6 @@ import type { MountEntry, MountId } from '../../model/mounts/mount.ts';
 import type { MountSet } from '../../model/mounts/mount-set.ts';
 import type { MountOwner } from '../../model/tokens/owner.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import type { Feature } from '../../storage/ledger/features.ts';
 import type { DrProtection } from '../dr/protection.ts';
 import type { Identity } from '../link/identity.ts';
 import type { SkeletonDeps } from '../skeleton/deps.ts';
@@ -67,13 +66,12 @@ export type PerformanceDeps = NodeDeps & {
   /** Lets calls to external systems finish before a role change. Absent where replication runs without a request kernel. */
   readonly drain?: DrainThenStop;
   /**
-   * Guards the first use of a storage feature. `check` and `use` refuse while a node or DR secondary is too old for it.
+   * Guards the first use of a storage feature. `check` refuses while a node or DR secondary is too old for it.
    * `readersLack` lists the features that one of them does not support (`../version-gate.ts`).
    */
   readonly versionGate: {
     check(tx: ReadTx, feature: string): Promise<void>;
-    use(tx: Tx, feature: Feature): Promise<void>;
-    readersLack(): Promise<readonly string[]>;
+    readersLack(): readonly string[];
   };
   /** Adds an event to the replication history. Callers without a token may read `text`. */
   recordEvent(kind: string, level: 'info' | 'warn' | 'error', text: string): void;

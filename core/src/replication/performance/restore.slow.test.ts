@@ -89,7 +89,6 @@ test('a snapshot from before the set keeps the cluster its primary, and the filt
     [(await a.read('eu/data/person')).status, (await b.read('eu/data/person')).status],
     [200, 404],
   );
-  assert.deepEqual(a.vault.core.barrier.ledger.features(), ['performance-replication']);
 
   await regions.settle(a.write(`${PERFORMANCE}/primary/demote`));
   await assert.rejects(restore(regions, a, snapshot, true), /older than this performance replication set/);

@@ -16,7 +16,6 @@ import { RoleRunner } from '../skeleton/role-runner.ts';
 import { Departures } from './departures/departures.ts';
 import type { ChangeRole, PerformanceDeps } from './deps.ts';
 import { SharedDataFencer } from './fencing/fencer.ts';
-import { updatePauseFeature } from './filters/paused-links.ts';
 import { PerformancePrimaryRole } from './primary/primary-role.ts';
 import { type Command, mustAllow, OWN_CHANGES } from './role.ts';
 import { DISABLED, loadRole, type RoleRow } from './rows.ts';
@@ -173,7 +172,6 @@ export class PerformanceRoleMachine {
         await deps.barrier.transact(async (tx) => {
           await localizeDurabilityIndex(tx);
           await narrowFilters(tx, paceOf(deps.env));
-          await updatePauseFeature(deps, tx);
         });
         return new PerformancePrimaryRole(deps, row, {
           fencer,

@@ -8,18 +8,14 @@ import { toHex } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { isFarFuture } from '../../base/steady-clock.ts';
 import type { PathsFilter } from '../../model/mounts/paths-filter.ts';
-import { SET_KEYRING_KEY } from '../../storage/barrier/barrier.ts';
 import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { PROGRESS_KEY } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { type Feature, featureKey } from '../../storage/ledger/features.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
 import type { Certificates } from '../link/enroll/certificates.ts';
 import { type EnrolledSecondary, SecondaryRegistry } from '../link/enroll/registry.ts';
 import type { Enrolment } from '../link/enroll/resolve.ts';
 import type { PrimaryLink } from '../link/primary-link.ts';
-
-export const FEATURE: Feature = 'performance-replication';
 
 /** The rows that describe a cluster's membership in the replication set. A restore leaves them unchanged. */
 export const ROWS_PREFIX = 'local/replication/performance/';
@@ -148,15 +144,6 @@ export function storeRole(tx: Tx, row: RoleRow): void {
   if (row.mode === 'bootstrapping') putJson(tx, BOOTSTRAP_KEY, row);
   else if (row.mode === 'disabled') for (const key of [BOOTSTRAP_KEY, ROLE_KEY]) tx.delete(key);
   else putJson(tx, ROLE_KEY, row);
-}
-
-/**
- * Leaves the replication set. A cluster whose initial sync never finished has only its own data, so older versions may read it
- * again.
- */
-export async function storeDisabled(tx: Tx): Promise<void> {
-  storeRole(tx, DISABLED);
-  if ((await tx.get(SET_KEYRING_KEY)) === undefined) tx.delete(featureKey(FEATURE));
 }
 
 export async function loadProgress(tx: ReadTx): Promise<SecondaryProgress> {

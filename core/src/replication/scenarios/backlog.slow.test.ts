@@ -112,27 +112,22 @@ test('a demotion counts a durable backlog, and the promotion after it loses noth
   await world.close();
 });
 
-for (const [version, unapplied] of [
-  [3, undefined],
-  [4, MISSED],
-] as const) {
-  test(`link version ${version} acknowledges a backlog ${unapplied ? 'before' : 'only when'} it is applied`, async () => {
-    const { world, a, b, last } = await pairWithBacklog();
-    const records = await a.ledger.read(last + 1 - MISSED, 1e6);
-    const acks: { frame: Frame; applied: number }[] = [];
-    await inPlaceOf(a, async (guest, welcome) => {
-      for (let frame = await guest.next(); frame !== undefined; frame = await guest.next()) {
-        if (frame.kind === 'hello') await guest.send({ ...welcome, version });
-        if (frame.kind === 'ack') acks.push({ frame, applied: b.ledger.head().index });
-        if (frame.kind !== 'follow') continue;
-        await guest.send({ kind: 'follow-answer', result: 'following', oldest: 1 });
-        await guest.send({ kind: 'records', records, head: undefined });
-      }
-    });
-    await b.restart();
-    await world.until('an ack arrives', () => acks.length > 0);
-    const frame = { kind: 'ack', index: last, ...(unapplied && { unapplied }) };
-    assert.deepEqual(acks, [{ frame, applied: last - (unapplied ?? 0) }]);
-    await world.close();
+test('a backlog is acknowledged before it is applied', async () => {
+  const { world, a, b, last } = await pairWithBacklog();
+  const records = await a.ledger.read(last + 1 - MISSED, 1e6);
+  const acks: { frame: Frame; applied: number }[] = [];
+  await inPlaceOf(a, async (guest, welcome) => {
+    for (let frame = await guest.next(); frame !== undefined; frame = await guest.next()) {
+      if (frame.kind === 'hello') await guest.send(welcome);
+      if (frame.kind === 'ack') acks.push({ frame, applied: b.ledger.head().index });
+      if (frame.kind !== 'follow') continue;
+      await guest.send({ kind: 'follow-answer', result: 'following', oldest: 1 });
+      await guest.send({ kind: 'records', records, head: undefined });
+    }
   });
-}
+  await b.restart();
+  await world.until('an ack arrives', () => acks.length > 0);
+  const frame = { kind: 'ack', index: last, unapplied: MISSED };
+  assert.deepEqual(acks, [{ frame, applied: last - MISSED }]);
+  await world.close();
+});

@@ -1,4 +1,5 @@
 /** Tests a misbehaving secondary with valid keys: the primary disconnects it and keeps serving. */
+
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import {
@@ -17,6 +18,7 @@ import { withLineageProof } from '../dr/protocol/lineage-proof.ts';
 import { linkOfPayload } from '../link/enroll/activation.ts';
 import { type KeyPair, loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
 import type { Connection } from '../link/network.ts';
+import { ABILITIES } from '../link/program.ts';
 import { type Cluster, World } from '../testing/world.ts';
 
 const scope = createScope();
@@ -56,7 +58,8 @@ async function stage(): Promise<{
     };
     const plain: Hello = {
       kind: 'hello',
-      version: 1,
+      version: 5,
+      abilities: ABILITIES,
       software: 'x',
       purpose: 'follow',
       setId,
@@ -134,7 +137,8 @@ test('a second hello, or none, gets no data', async () => {
 async function helloAgain(): Promise<Hello> {
   return {
     kind: 'hello',
-    version: 1,
+    version: 5,
+    abilities: ABILITIES,
     software: '',
     purpose: 'follow',
     setId: '',

@@ -21,7 +21,7 @@ async function joining() {
   );
   const ledger = await (await open()).ledger.stage();
   const seen = { asked: [] as SyncRequest['kind'][], entries: 0 };
-  const sync = async (scans: boolean, between?: () => Promise<unknown>) => {
+  const sync = async (between?: () => Promise<unknown>) => {
     const client: SyncRequests = new SyncRequests((request) => {
       seen.asked.push(request.kind);
       return serveSyncRequest(primary.ledger, request, async (frame) => {
@@ -34,7 +34,7 @@ async function joining() {
     const progress = newProgress(0);
     await runSync(
       primary.env,
-      { ledger, disks: { ledger }, primary: client, progress, bytesPerSecond: 0, scans },
+      { ledger, disks: { ledger }, primary: client, progress, bytesPerSecond: 0 },
       createScope().signal,
     );
     assert.deepEqual(ledger.head(), primary.ledger.head());
@@ -54,7 +54,7 @@ test('a first copy takes one request and one round, while the primary writes bef
     'shared/k998': undefined,
     'shared/z': 'x',
   };
-  const { round, done, total } = await sync(true, () => write(primary.ledger, changes));
+  const { round, done, total } = await sync(() => write(primary.ledger, changes));
   assert.deepEqual(
     seen.asked.filter((kind) => /scan|fetch|range/.test(kind)),
     ['scan-request'],
@@ -62,29 +62,21 @@ test('a first copy takes one request and one round, while the primary writes bef
   assert.deepEqual([round, done], [1, total]);
 });
 
-test('a primary of the first release gets no request that it does not know', async () => {
-  const { seen, sync } = await joining();
-  await sync(false);
-  assert.equal(seen.asked.includes('scan-request'), false);
+test('a copy that was cut off fetches only what it lacks', async () => {
+  const { primary, seen, sync } = await joining();
+  await assert.rejects(
+    sync(() => Promise.reject(new Fault('cut'))),
+    /cut/,
+  );
+  await write(primary.ledger, { 'shared/k0': undefined, 'shared/k1': 'changed' });
+  await sync();
+  // Besides: the history of epochs, and the changed entry once more.
+  assert.equal(seen.entries, ENTRIES + 2);
 });
-
-for (const scans of [true, false]) {
-  test(`a copy that was cut off fetches only what it lacks, from ${scans ? 'the same' : 'an older'} primary`, async () => {
-    const { primary, seen, sync } = await joining();
-    await assert.rejects(
-      sync(true, () => Promise.reject(new Fault('cut'))),
-      /cut/,
-    );
-    await write(primary.ledger, { 'shared/k0': undefined, 'shared/k1': 'changed' });
-    await sync(scans);
-    // Besides: the history of epochs, and the changed entry once more.
-    assert.equal(seen.entries, ENTRIES + 2);
-  });
-}
 
 test('a copy of a value that is corrupt on the primary never settles', async () => {
   const { primary, ledger, sync } = await joining();
   await tamper(primary.disk, [{ key: 'g/1/data/shared/k7', value: utf8('rotten') }]);
-  await assert.rejects(sync(true), /damaged/);
+  await assert.rejects(sync(), /damaged/);
   assert.equal(ledger.repairing(), true);
 });

@@ -14,10 +14,7 @@ import { type Disks, mustHaveSpace, storedBytes } from './disk-space.ts';
 import { SCAN_BYTES_MAX, type SyncClass } from './frames.ts';
 import { type CopySource, Throttle } from './source.ts';
 
-/** `scans` and `measures`: whether the primary serves a scan-request, and a size-request. */
 type ScanSource = CopySource<'nodes-request' | 'scan-request' | 'size-request'> & {
-  readonly scans?: boolean;
-  readonly measures?: boolean | undefined;
   readonly disks: Disks;
 };
 
@@ -25,8 +22,8 @@ type ScanSource = CopySource<'nodes-request' | 'scan-request' | 'size-request'> 
 const MEASURED_KEYS_MAX = 4096;
 
 /**
- * Runs the copy. Returns false if the ledger is not empty or the primary is too old, and the caller must then copy by comparing
- * Merkle indexes. Throws SyncTooLarge before it fetches the first entry.
+ * Runs the copy. Returns false if the ledger is not empty, and the caller must then copy by comparing Merkle indexes.
+ * Throws SyncTooLarge before it fetches the first entry.
  */
 export async function copyByRows(
   { clock, metrics, timers }: Env,
@@ -37,14 +34,10 @@ export async function copyByRows(
 ): Promise<boolean> {
   const { primary, progress, bytesPerSecond } = source;
   const filling = ledger.bulkLoad();
-  if (filling === undefined || !source.scans) {
-    // A copy that was started with a primary of a newer release keeps what it has.
-    await filling?.finish(() => undefined);
-    return false;
-  }
+  if (filling === undefined) return false;
   const { key, entries } = await filling.last();
   // The primary reads all its data for that, which is of no use unless this cluster has disks of its own.
-  const measures = source.measures && entries === 0 && ledger.fileCopies() !== undefined;
+  const measures = entries === 0 && ledger.fileCopies() !== undefined;
   let neededBytes = 0;
   for (const keyClass of classes) {
     const { nodes } = await primary.request({ kind: 'nodes-request', class: keyClass, paths: [''] });

@@ -40,7 +40,7 @@ export type CheckpointRequest = Of<typeof CHECKPOINT_REQUEST>;
 const CHECKPOINT_RESPONSE = frame(29, 'checkpoint-answer', {
   id: number,
   checkpoint: optional(CHECKPOINT),
-  /** The name from `resume`, if the pieces continue from its offset. Releases up to 0.4.0 send none. */
+  /** The name from `resume`, if the pieces continue from its offset. */
   name: appended(text, ''),
 });
 

@@ -30,8 +30,6 @@ type HeldCheckpoint = {
 };
 
 export type FileConnection = {
-  /** Whether this connection has requested a checkpoint. */
-  hasRequested(): boolean;
   /** The WAL index of the checkpoint that `request` resumes, if that is still held. */
   heldAt(request: CheckpointRequest): number | undefined;
   /**
@@ -69,7 +67,6 @@ export class FileServer {
       return held?.name === resume?.name ? held : undefined;
     };
     return {
-      hasRequested: () => reader.hasAsked,
       heldAt: (request) => resumedBy(request)?.files.head.index,
       checkpoint: async (request) => {
         if (reader.hasAsked) throw new MalformedFrame('requested a second checkpoint');

@@ -33,16 +33,12 @@ import type { CopySource } from './source.ts';
 type SyncOptions = CopySource<SyncRequest['kind']> &
   Pick<DifferenceTarget, 'replaced'> & {
     readonly ledger: Ledger;
-    /** Whether the primary serves a scan-request. */
-    readonly scans?: boolean;
     /**
      * The entries that must be committed together with the root key, such as the keyrings. Present when the sync updates live
      * data, whose differences are first staged (stored aside). Absent for the new ledger of an initial sync, which is written in
      * place.
      */
     readonly keyEntries?: KeyEntries;
-    /** Whether the primary serves a size-request. */
-    readonly measures?: boolean | undefined;
     /** Where the differences must fit. */
     readonly disks: Disks;
   };
@@ -120,8 +116,8 @@ async function begin({ ledger, keyEntries, disks }: SyncOptions): Promise<Target
 }
 
 async function transferAll(env: Env, options: SyncOptions, to: Target, signal: Signal): Promise<void> {
-  const { ledger, replaced, disks, measures, progress } = options;
-  if (await copyByRows(env, options, ledger, CLASSES, signal)) return;
+  const { ledger, replaced, disks, keyEntries, progress } = options;
+  if (keyEntries === undefined && (await copyByRows(env, options, ledger, CLASSES, signal))) return;
   const copies = CLASSES.map((keyClass) => {
     const target: DifferenceTarget = {
       ledger: to,
@@ -134,7 +130,7 @@ async function transferAll(env: Env, options: SyncOptions, to: Target, signal: S
     };
     return new DifferenceCopy(env, options, target, signal);
   });
-  if (measures && progress.round === 1) {
+  if (progress.round === 1) {
     let bytes = to.stagedBytes?.() ?? 0;
     for (const copy of copies) {
       const size = await copy.measure();

@@ -5,6 +5,7 @@ import { ALPN_DR, DR_CODEC, type Frame } from '../dr/protocol/frames.ts';
 import type { Welcome } from '../dr/protocol/handshake.ts';
 import { readRole } from '../dr/role-store.ts';
 import { loadCertificate } from '../link/enroll/credentials.ts';
+import { ABILITIES } from '../link/program.ts';
 import type { Cluster } from './world.ts';
 
 export type Guest = {
@@ -22,7 +23,8 @@ export async function inPlaceOf(
   assert.ok(row.mode === 'primary');
   const welcome: Welcome = {
     kind: 'welcome',
-    version: 1,
+    version: 5,
+    abilities: ABILITIES,
     software: '',
     clusterId: a.clusterId,
     epochs: a.ledger.epochs(),

@@ -1,6 +1,7 @@
 import { API_LEVEL_FIRST } from '@holdfast/api/api-level';
 import { sysVersionHistory } from '@holdfast/api/endpoints/sys-status';
 import { rfc3339 } from '../../base/time.ts';
+import { markData } from '../../replication/link/first-use.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
@@ -19,9 +20,10 @@ const HISTORY_KEY = 'shared/core/version-history';
 
 const levelOf = ({ apiLevel }: Installed): string => apiLevel ?? API_LEVEL_FIRST;
 
-/** Records that this version runs here, at the start of an active node. It writes only if the version is new. */
+/** Records that this version runs here, and marks the data, at the start of an active node. It writes only what is missing. */
 export async function recordVersion(tx: Tx, core: Pick<Core, 'config' | 'env'>): Promise<void> {
   const { version, apiLevel, buildDate } = core.config;
+  await markData(core, tx);
   const history = (await getJson<Installed[]>(tx, HISTORY_KEY)) ?? [];
   if (history.some((installed) => installed.version === version && levelOf(installed) === apiLevel)) return;
   putJson(tx, HISTORY_KEY, [...history, { version, apiLevel, buildDate, time: core.env.clock.now() }]);

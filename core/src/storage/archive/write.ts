@@ -211,7 +211,7 @@ function inBackground<T>(work: Promise<T>): Promise<T> {
 function watchFor(ledger: Reading): { check(): void; stop(): void } {
   let replaced = ledger.repairing();
   let isStopped = false;
-  // A root key rotation during the snapshot is allowed, because a separate message at the end reports it.
+  // A primary of 0.5.0 names its first root key rotation as a feature. A separate message at the end reports that rotation.
   const named = [...ledger.features(), 'root-key-rotation'];
   const stops = [
     ledger.onReplace(() => {

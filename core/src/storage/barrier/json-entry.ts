@@ -1,16 +1,13 @@
 /**
  * Entries that are JSON documents.
  *
- * Every version ignores JSON fields that it does not know. So a document with a restriction that format 2 lacks is stored after
- * the line `format 3`: an older version cannot parse it, and refuses the request instead of ignoring the restriction.
+ * Every version ignores JSON fields that it does not know. So releases up to 0.5.0 store a document with a newer restriction
+ * after a line such as `format 3`, which an older version cannot parse.
  */
 import { type Bytes, text, tryText, utf8 } from '../../base/bytes.ts';
 import { tryParseJson } from '../../base/json.ts';
 import { Refusal } from '../../base/refusal.ts';
 import type { ReadTx, Tx } from './store.ts';
-
-/** The oldest data format whose releases honor every field of a document. Formats 1 and 2 store plain JSON. */
-export type DocumentFormat = 2 | 3 | 4;
 
 const FORMAT_NEWEST = 4;
 const FORMAT_LINE = /^format (\d+)\n/;
@@ -35,13 +32,12 @@ const parseKeys = Object.assign(<T>(bytes: Bytes) => parseFrozen<T>(bytes), {
   keysIn: (bytes: Bytes) => text(bytes).match(/"(?:private|public)Key":"/g)?.length ?? 0,
 });
 
-/** Stores `document` at `key`. Give a newer format only while the document uses something that the older ones would ignore. */
-export function putJson(tx: Tx, key: string, document: unknown, format: DocumentFormat = 2): void {
-  tx.put(key, jsonEntry(document, format));
+export function putJson(tx: Tx, key: string, document: unknown): void {
+  tx.put(key, jsonEntry(document));
 }
 
-export function jsonEntry(document: unknown, format: DocumentFormat = 2): Bytes {
-  return utf8((format === 2 ? '' : `format ${format}\n`) + JSON.stringify(document));
+export function jsonEntry(document: unknown): Bytes {
+  return utf8(JSON.stringify(document));
 }
 
 /** The document in the bytes of an entry that `putJson` wrote. Refusal 500 for a format newer than this program. */
@@ -61,11 +57,6 @@ export function parseJsonEntry<T>(bytes: Bytes): T {
 /** Parses an entry of any kind or format for inspection. Returns undefined if it is not a JSON document. */
 export function documentIn(bytes: Bytes): unknown {
   return tryParseJson(tryText(bytes)?.replace(FORMAT_LINE, '') ?? '');
-}
-
-/** The format that a program needs for an entry. An entry without the line needs no more than format 2. */
-export function formatOfEntry(bytes: Bytes): number {
-  return Number(FORMAT_LINE.exec(String.fromCharCode(...bytes.subarray(0, 16)))?.[1] ?? 2);
 }
 
 /**

@@ -6,75 +6,61 @@
 import { Fault } from '../../base/refusal.ts';
 import type { Key } from '../engine/engine.ts';
 
-export type Feature =
-  | 'adopted-recovery-keys'
-  | 'closed-items'
-  | 'group-aliases-local'
-  | 'group-policy-any'
-  | 'ip-bound-tokens'
-  | 'large-groups'
-  | 'lease-count-quotas'
-  | 'local-assumed-renewals'
-  | 'local-auto-failover'
-  | 'local-awaiting-data'
-  | 'local-copy'
-  | 'local-ended-items'
-  | 'local-exported'
-  | 'local-imported-tokens'
-  | 'local-ip-bound-tokens'
-  | 'local-metadata-cas'
-  | 'local-oidc-directory'
-  | 'local-paused-links'
-  | 'local-quotas'
-  | 'local-released-leases'
-  | 'local-unfinished-initialization'
-  | 'login-mfa'
-  | 'long-namespace-ids'
-  | 'metadata-cas'
-  | 'namespaces'
-  | 'oidc-directory'
-  | 'performance-replication'
-  | 'plugins'
-  | 'policy-expiry'
-  | 'policy-settings'
-  | 'rate-limit-scopes'
-  | 'root-key-rotation';
+/** Features that 0.5.0 lacks. Their first use passes the version gate (`replication/version-gate.ts`). */
+const GATED = ['local-copy'] as const;
 
-/** The features that this version supports. */
-export const FEATURES: readonly Feature[] = [
+/** Flags that this version or 0.5.0 reads, to learn the cluster's state or to skip a lookup. */
+const FLAGS = [
+  'large-groups',
+  'lease-count-quotas',
+  'local-assumed-renewals',
+  'local-awaiting-data',
+  'local-exported',
+  'local-imported-tokens',
+  'local-quotas',
+  'local-unfinished-initialization',
+  'namespaces',
+  'plugins',
+  'policy-expiry',
+  'rate-limit-scopes',
+] as const;
+
+/**
+ * The marks that all data has, so that every version before 0.5.0 refuses it. Version 0.5.0 supports both names, and neither
+ * changes what it does. It may delete the local one. The shared one then still stops 0.3.0 and earlier, and 0.4.0 obeys all of
+ * `RETIRED`.
+ */
+export const LOCAL_MARK = 'local-released-leases';
+export const SHARED_MARK = 'policy-settings';
+
+/** Features that the marks have replaced. Data and peers of earlier releases name them. */
+const RETIRED = [
   'adopted-recovery-keys',
   'closed-items',
   'group-aliases-local',
   'group-policy-any',
   'ip-bound-tokens',
-  'large-groups',
-  'lease-count-quotas',
-  'local-assumed-renewals',
   'local-auto-failover',
-  'local-awaiting-data',
-  'local-copy',
   'local-ended-items',
-  'local-exported',
-  'local-imported-tokens',
   'local-ip-bound-tokens',
   'local-metadata-cas',
   'local-oidc-directory',
   'local-paused-links',
-  'local-quotas',
-  'local-released-leases',
-  'local-unfinished-initialization',
   'login-mfa',
   'long-namespace-ids',
   'metadata-cas',
-  'namespaces',
   'oidc-directory',
   'performance-replication',
-  'plugins',
-  'policy-expiry',
-  'policy-settings',
-  'rate-limit-scopes',
   'root-key-rotation',
 ];
+
+export type Feature = (typeof GATED | typeof FLAGS)[number] | typeof LOCAL_MARK | typeof SHARED_MARK;
+
+/** The features that every node and secondary supports, since none is older than 0.5.0. */
+export const BASELINE: Features = [...FLAGS, LOCAL_MARK, SHARED_MARK, ...RETIRED];
+
+/** The features that this version supports. */
+export const FEATURES: Features = [...BASELINE, ...GATED].sort();
 
 /** Whether the data has been exported to Vault or OpenBao. This cluster then serves no client, and rotates and revokes nothing. */
 export function isExported(ledger: { features(): Features }): boolean {

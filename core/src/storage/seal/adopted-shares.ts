@@ -16,7 +16,7 @@ export type AdoptedShares = { readonly shares: number; readonly threshold: numbe
 
 /**
  * Returns the seal entries for the adopted shares. Without `rootKey` they become strict recovery keys, which cannot decrypt the
- * root key. A configuration with `keyFingerprint` needs the storage feature `adopted-recovery-keys`.
+ * root key.
  */
 export function adoptShares(env: Env, adopted: AdoptedShares, rootKey: Bytes | undefined): ShareEntries {
   const { threshold } = adopted;

@@ -6,9 +6,8 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
-import type { ReadTx, Tx } from '../barrier/store.ts';
+import type { Tx } from '../barrier/store.ts';
 import type { Entry } from '../engine/engine.ts';
-import type { Feature } from '../ledger/features.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import type { SealConfig } from './seal-config.ts';
 import type { SealHealth } from './seal-health.ts';
@@ -210,12 +209,4 @@ export type SealHooks = {
   writeAccess?(): WriteAccess;
   /** Called when a quorum has submitted the shares that have this nonce. */
   proved?(nonce: string): void;
-  /**
-   * Returns the guard for storage features that older versions lack. `check` and `use` both refuse while a node or secondary
-   * lacks the feature, and `use` also records that it is in use.
-   */
-  versionGate?(): {
-    check(tx: ReadTx, feature: Feature): Promise<void>;
-    use(tx: Tx, feature: Feature): Promise<void>;
-  };
 };

@@ -6,7 +6,6 @@ import { assert } from '../../base/assert.ts';
 import { wipe } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import type { BarrierControl } from '../barrier/barrier.ts';
-import { featureKey } from '../ledger/features.ts';
 import { readSealEntries } from './seal-entries.ts';
 import { bridged } from './sealed-root-key.ts';
 import { putShareEntries, resealed, type ShareEntries, sealedShares } from './sealed-shares.ts';
@@ -27,12 +26,7 @@ export async function reencryptUnderCurrentKey(
   if (isSameKey && (shares === 'restored' || stored === undefined)) return;
   assert(stored !== undefined, 'unsealed data has seal entries');
   const entries = shares === 'present' ? stored : forPresentKey(env, stored, present, restored);
-  const feature = featureKey('root-key-rotation');
-  const firstUse = isSameKey ? undefined : await present.read((tx) => tx.get(feature));
-  await restored.takeRootKeyOf(present, (tx) => {
-    putShareEntries(tx, entries);
-    if (firstUse !== undefined) tx.put(feature, firstUse);
-  });
+  await restored.takeRootKeyOf(present, (tx) => putShareEntries(tx, entries));
 }
 
 /**

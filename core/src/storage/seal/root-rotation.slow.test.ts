@@ -85,13 +85,11 @@ for (const seal of SEALS) {
   describe(`the root key under the seal "${seal}"`, () => {
     test('is rotated repeatedly, and the same shares and seals open the data', async () => {
       const { site, generation, opensEveryWay } = await setUp(seal);
-      assert.deepEqual(site.core.barrier.ledger.features(), []);
       const answers = await Promise.all([site.write(ROTATE), site.write(ROTATE)]);
       assert.deepEqual(
         answers.map(({ status }) => status),
         [204, 204],
       );
-      assert.deepEqual(site.core.barrier.ledger.features(), ['root-key-rotation']);
       await site.pass(SEAL_CHECK_MS);
       assert.equal(site.logged('unhealthy'), 0);
       await opensEveryWay();
@@ -183,7 +181,7 @@ test('a rekey does not wait long for a key service: it replaces the shares and w
   kms.state = 'hanging';
   const [{ keys, json }] = await Promise.all([rekey(), site.pass(REKEY_WRAP_MS_MAX + 1000)]);
   assert.match(String(json['warnings']), /root key was not replaced.*rotate-root.*did not respond/);
-  assert.deepEqual([await generation(), site.core.barrier.ledger.features()], [1, []]);
+  assert.equal(await generation(), 1);
   site.keys = keys;
   await opensEveryWay();
 });

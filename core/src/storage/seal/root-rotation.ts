@@ -39,7 +39,7 @@ export type RootRotationDeps = {
   readonly barrier: BarrierControl;
   readonly memory: SealMemory;
   readonly rewrapper: Rewrapper;
-  readonly hooks: Pick<SealHooks, 'versionGate' | 'writeAccess'>;
+  readonly hooks: Pick<SealHooks, 'writeAccess'>;
   readonly handOver: ((rootKey: Bytes) => Promise<readonly Entry[]>) | undefined;
   readonly signal: Signal;
 };
@@ -49,8 +49,6 @@ export class NotRotated extends Refusal {}
 
 /** How long a rekey waits for the key services, ms. A client that has given up by then would never get the new shares. */
 export const REKEY_WRAP_MS_MAX = 8000;
-
-const FEATURE = 'root-key-rotation';
 
 export class RootRotation {
   readonly #deps: RootRotationDeps;
@@ -80,7 +78,7 @@ export class RootRotation {
    * root key could not be replaced.
    */
   installShares(shares: SealedShares, extra: (tx: Tx) => void | Promise<void>): Promise<readonly string[]> {
-    const { env, barrier, hooks, rewrapper, signal } = this.#deps;
+    const { env, barrier, rewrapper, signal } = this.#deps;
     const write = async (tx: Tx, rootKey: Bytes) => {
       await extra(tx);
       const { config, sealedRootKey } = this.#resealed(shares, rootKey);
@@ -90,7 +88,6 @@ export class RootRotation {
         config: config.replaces ? config : replacing(config, before, env.clock.now()),
         sealedRootKey,
       });
-      if (sealedRootKey !== shares.sealedRootKey) await hooks.versionGate?.().use(tx, FEATURE);
     };
     const deadline = createScope(signal);
     const giveUp = () => {
@@ -135,19 +132,17 @@ export class RootRotation {
     signal: Signal,
     writeShares: (tx: Tx, rootKey: Bytes) => Promise<void>,
   ): Promise<void> {
-    const { env, barrier, rewrapper, hooks, handOver } = this.#deps;
+    const { env, barrier, rewrapper, handOver } = this.#deps;
     const retired = barrier.rootKeyInfo().id;
     const rootKey = env.entropy.bytes(KEY_BYTES);
     let isCommitting = false;
     try {
-      await barrier.read(async (tx) => hooks.versionGate?.().check(tx, FEATURE));
       await rewrapper.withNewKey(rootKey, { failuresMax: 0, signal }, async (wrapped) => {
         const rows = [...wrapped, ...((await handOver?.(rootKey)) ?? [])];
         isCommitting = true;
         await barrier.transact(async (tx) => {
           this.#mustStillServe(retired);
           await writeShares(tx, rootKey);
-          await hooks.versionGate?.().use(tx, FEATURE);
           await alsoWrite?.(tx);
           await barrier.changeRootKey(tx, rootKey, revokesBatchTokens);
           for (const { key, value } of rows) tx.put(key, value);

@@ -34,8 +34,6 @@ export async function jwtWorld() {
   const mounts = testMounts({ env, store: barrier, outside, role: scope.signal });
   // The test node has no external services of its own.
   Object.assign(node.core, { mounts });
-  // It has no other nodes or secondaries that could lack a feature.
-  Object.assign(node.core.replication, { versionGate: { use: async () => undefined } });
 
   /** Sends a request, by default with the root token. */
   async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {

@@ -13,12 +13,7 @@ import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { type MountEntry, mountPrefix } from '../../../model/mounts/mount.ts';
-import {
-  lostWarning,
-  mayDeleteUnknown,
-  mayLackWrites,
-  siblingMounts,
-} from '../../../replication/lost-items.ts';
+import { lostWarning, mayLackWrites, siblingMounts } from '../../../replication/lost-items.ts';
 import { readUnvalidated } from '../../../storage/barrier/bulk.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -68,7 +63,8 @@ export const BY_SECRET_ID: Selector = {
   async unknown(call, text, role, isUnused) {
     const { env, mount, fields } = call;
     if (role === undefined) {
-      if (!isUnused || !(await mayDeleteUnknown(call))) throw badRequest(noSuchRole(fields.role_name));
+      if (!isUnused || !(await mayLackWrites(call, call.mount)))
+        throw badRequest(noSuchRole(fields.role_name));
       // Without the role's key the secret ID cannot be recognized later.
       await call.markEnded(endedName(mount, 'role', fields.role_name));
       return warned([lostWarning('role')]);
@@ -87,7 +83,7 @@ export const BY_ACCESSOR: Selector = {
   needsSearch: async (call, accessor) => isUuid(accessor) && mayLackWrites(call, call.mount),
   async unknown(call, accessor, role, isUnused) {
     const { mount, fields } = call;
-    if (!isUnused || !(await mayDeleteUnknown(call)))
+    if (!isUnused || !(await mayLackWrites(call, call.mount)))
       throw role ? new Refusal(404, unknownAccessor(accessor)) : badRequest(noSuchRole(fields.role_name));
     await call.markEnded(endedName(mount, 'accessor', `${fields.role_name}/${accessor}`));
     return warned([lostWarning(role ? 'secret ID' : 'role')]);

@@ -22,7 +22,6 @@ import {
   wasDeleted,
 } from '../../../model/logical/restore.ts';
 import { getJson, jsonEntry, parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
-import { formatOf } from '../token-parameters.ts';
 import { rolePutBack, SECRET_ID } from './put-back.ts';
 import { ensureSalt, keyedHash, newIdentity, putRole, ROLE_IDS, ROLES, type Role, SALT } from './role.ts';
 import { addSecretId, REMOVED_ROLES, type SecretId } from './secret-id.ts';
@@ -52,7 +51,7 @@ export const recoverRole: RecoverKey = async (at, key, value) => {
   const isTaken = holder !== undefined && parseJsonEntry<string>(holder) !== role.name;
   if (isTaken) at.note(`The role "${role.name}" has a new role ID, because another role took over its own.`);
   const roleId = isTaken ? uuid(env.entropy) : role.roleId;
-  putJson(view, key, { ...role, roleId } satisfies Role, formatOf(role.token));
+  putJson(view, key, { ...role, roleId } satisfies Role);
   putJson(view, indexKey(roleId), role.name);
 };
 
@@ -90,7 +89,7 @@ export const restoreRole: RestoreKey = async (at, key, value) => {
   if (hasEnded && !role.bindSecretId) return at.putBack(key, lastWritten(at, key, value));
   const roleId = last.roleId === role.roleId ? role.roleId : await claimRoleId(at, key, last.roleId);
   const kept: Role = { ...role, roleId, ...(hasEnded && newIdentity(at.env)) };
-  if (hasEnded || kept.roleId !== role.roleId) await at.putBack(key, jsonEntry(kept, formatOf(role.token)));
+  if (hasEnded || kept.roleId !== role.roleId) await at.putBack(key, jsonEntry(kept));
 };
 
 /** A role ID that has passed from one role to another stays with the later one. The other role gets a new one. */

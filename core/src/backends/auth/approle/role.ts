@@ -14,7 +14,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import { getFrozenJson, getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { roleName } from '../role-name.ts';
-import { formatOf, type TokenParameters } from '../token-parameters.ts';
+import type { TokenParameters } from '../token-parameters.ts';
 
 /** Deprecated field names, shown only for roles that were written with them. */
 export type OldName = 'policies' | 'period';
@@ -89,7 +89,7 @@ export async function putRole(view: Tx, env: Env, role: Role, before: Role | und
     if (before !== undefined) view.delete(ROLE_IDS + keyedHash(env, salt, before.roleId));
     putJson(view, key, role.name);
   }
-  putJson(view, ROLES + role.name, role, formatOf(role.token));
+  putJson(view, ROLES + role.name, role);
 }
 
 export async function deleteRole(view: Tx, env: Env, role: Role): Promise<void> {

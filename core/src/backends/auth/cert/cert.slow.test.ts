@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
-import { concat, text, toBase64, utf8 } from '../../../base/bytes.ts';
+import { concat, toBase64, utf8 } from '../../../base/bytes.ts';
 import { element } from '../../../base/der.ts';
 import type { HttpReply, OutboundRequest, Outside } from '../../../base/outside.ts';
 import { inNoTime, waitedFor } from '../../../base/testing/env.ts';
@@ -475,18 +475,6 @@ test('a renewal asks the responder, so a revoked certificate keeps no token aliv
   await write('config', { disable_binding: false });
   await write('certs/web', { ocsp_fail_open: true });
   assert.deepEqual((await renew(token, web, middle)).errors, refused);
-});
-
-test('an older version cannot read a role while it has allowed_organizations', async () => {
-  const { node, write } = await certWorld({ allowed_organizations: 'Ops' });
-  const stored = () =>
-    node.core.store.read(async (tx) => {
-      const key = (await tx.scan('shared/', 1000)).find((one) => one.endsWith('/cert/web')) ?? '';
-      return text((await tx.get(key)) ?? utf8(''));
-    });
-  assert.match(await stored(), /^format 3\n/);
-  await write('certs/web', { allowed_organizations: '' });
-  assert.match(await stored(), /^\{/);
 });
 
 test('a certificate with the key of a trusted one neither logs in nor renews', async () => {

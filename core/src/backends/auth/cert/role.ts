@@ -5,7 +5,7 @@ import { type Certificate, readCertificate } from '../../../base/x509/certificat
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
-import { formatOf, type TokenParameters } from '../token-parameters.ts';
+import type { TokenParameters } from '../token-parameters.ts';
 
 /** The name patterns, of which one in each list must match. A list is null if it was never set, as clients read it back. */
 export type AllowedNames = {
@@ -52,7 +52,7 @@ export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
 }
 
 export function putRole(view: Tx, name: string, role: Role): void {
-  putJson(view, ROLES + name, role, role.allowed.organizations?.length ? 3 : formatOf(role.token));
+  putJson(view, ROLES + name, role);
 }
 
 /** Decodes PEM text that is itself in base64, as one place in Vault's documentation requires. */

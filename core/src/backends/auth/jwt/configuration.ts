@@ -7,7 +7,6 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
-import { useMountFeature } from '../../../model/mounts/restrictions.ts';
 import { objectFields, reasonOf } from '../jose/fetch.ts';
 import { checkKeySet } from '../jose/key-set.ts';
 import { certificatesIn } from '../jose/pem.ts';
@@ -67,12 +66,11 @@ async function checkReachable(what: string, work: () => Promise<unknown>): Promi
   }
 }
 
-async function handle({ view, fields, mount, useFeature, isConversion }: Call): Promise<Response> {
+async function handle({ view, fields, isConversion }: Call): Promise<Response> {
   const before = await getConfig(view);
   const namespaceInState = fields.namespace_in_state ?? before?.namespaceInState ?? true;
   const config = { ...configOf(fields), namespaceInState };
   if (!isConversion) checkSwitches(config.providerConfig);
-  if (config.usesDirectory) await useMountFeature({ mount, useFeature }, 'oidc-directory');
   putConfig(view, config);
   const losesClient = Boolean(before?.clientId) && fields.oidc_client_id === undefined;
   return warned([

@@ -4,7 +4,7 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Leeways } from '../jose/registered-claims.ts';
 import type { Claims } from '../jose/signed-token.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
-import { formatOf, type TokenParameters } from '../token-parameters.ts';
+import type { TokenParameters } from '../token-parameters.ts';
 
 /** Null if it was never set, as clients read it back. */
 type GivenList = readonly string[] | null;
@@ -40,5 +40,5 @@ export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
 }
 
 export function putRole(view: Tx, name: string, role: Role): void {
-  putJson(view, ROLES + name, role, formatOf(role.token));
+  putJson(view, ROLES + name, role);
 }

@@ -2,7 +2,7 @@
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
-import { formatOf, type TokenParameters } from '../token-parameters.ts';
+import type { TokenParameters } from '../token-parameters.ts';
 
 export type Role = {
   readonly names: readonly string[];
@@ -23,5 +23,5 @@ export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
 }
 
 export function putRole(view: Tx, name: string, role: Role): void {
-  putJson(view, ROLES + name, role, formatOf(role.token));
+  putJson(view, ROLES + name, role);
 }

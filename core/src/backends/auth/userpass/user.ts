@@ -8,7 +8,7 @@ import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { OldTokenField } from '../old-token-fields.ts';
-import { formatOf, type TokenParameters } from '../token-parameters.ts';
+import type { TokenParameters } from '../token-parameters.ts';
 
 export type User = {
   /** bcrypt. */
@@ -44,7 +44,7 @@ export function getUser(view: ReadTx, name: string): Promise<User | undefined> {
 }
 
 export function putUser(view: Tx, name: string, user: User): void {
-  putJson(view, USERS + name, user, formatOf(user.token));
+  putJson(view, USERS + name, user);
 }
 
 /**

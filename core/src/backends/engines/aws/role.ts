@@ -19,7 +19,7 @@ export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
 }
 
 export function putRole(view: Tx, name: string, role: Role): void {
-  putJson(view, ROLES + name, role, role.hasOnePath ? 4 : 2);
+  putJson(view, ROLES + name, role);
 }
 
 /** Returns the role's validation errors, with Vault's messages where Vault has the rule. */

@@ -8,7 +8,7 @@ import { badRequest } from '../../../base/refusal.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { PluginId } from '../../../model/mounts/external-plugins.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
-import { type DocumentFormat, getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { deletePassword } from '../../accounts/password.ts';
 import type { Schedule } from '../../accounts/schedule.ts';
@@ -75,26 +75,15 @@ export async function connectionFor(
 }
 
 export function putConnection(view: Tx, connection: Connection): void {
-  putJson(view, CONNECTIONS + connection.name, connection, formatOf(connection));
+  putJson(view, CONNECTIONS + connection.name, connection);
   view.delete(RETIRED + connection.name);
 }
 
 /** Deletes a connection, but keeps a retired copy for as long as it has dynamic users to drop. */
 export async function retireConnection(view: Tx, connection: Connection): Promise<void> {
   view.delete(CONNECTIONS + connection.name);
-  putJson(view, RETIRED + connection.name, connection, formatOf(connection));
+  putJson(view, RETIRED + connection.name, connection);
   await purgeRetired(view, connection.name);
-}
-
-/** Returns the stored format. Version 0.1.0 would connect without these restrictions. */
-function formatOf(connection: Connection): DocumentFormat {
-  const { connection_url: url = '', tls, tls_ca: ca, tls_server_name: serverName } = connection.details;
-  const kind = dialectOf(connection)?.kind;
-  const isRestricted =
-    /\b(?:channel_binding\s*=\s*'?require|(?:ssl_m(?:in|ax)_protocol_version|hostaddr)\s*=)/.test(url) ||
-    (tls === true && url !== '' && !/^(?:redis|valkey)s:/.test(url)) ||
-    (Boolean(serverName) && (kind === 'postgresql' || (kind === 'mysql' && !ca)));
-  return isRestricted ? 3 : 2;
 }
 
 /** Purges a deleted connection and its password once its last user is dropped. */

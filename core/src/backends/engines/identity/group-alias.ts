@@ -117,7 +117,7 @@ async function changeById(call: Call, id: string): Promise<Response> {
 
 /** Creates an alias, or updates and moves that of `owner`. A group that gets another alias loses its own. */
 async function save(call: Call, owner: Group | undefined): Promise<Response> {
-  const { tx, env, fields, useFeature } = call;
+  const { tx, env, fields } = call;
   const { name, mount_accessor: mountAccessor, canonical_id: canonicalId } = fields;
   if (!name) throw badRequest('missing alias name');
   if (!mountAccessor) throw badRequest('missing mount_accessor');
@@ -127,8 +127,6 @@ async function save(call: Call, owner: Group | undefined): Promise<Response> {
   const requested = canonicalId ? await externalGroup(tx, canonicalId) : undefined;
   const local = (await isLocalMount(call, mountAccessor, known)) || undefined;
   await checkFactors(tx, mountAccessor, name, known);
-  // An older version would log users in without the group, whose policies may deny, or which may require MFA.
-  if (local) await useFeature('group-aliases-local');
   const now = env.clock.now();
   const alias: GroupAlias =
     known === undefined

@@ -82,22 +82,15 @@ test('a large group changes as a whole or not at all, and a member reads one sha
   assert.deepEqual([await groupsOf(a, 'e4'), await keys(a, GROUP_SHARDS)], [[], []]);
 });
 
-test('a group that grew in steps keeps the format of 0.3.0 until a write needs shards, and its old rows then grant nothing', async () => {
-  const { sites, a, b, clock } = await Sites.pair();
-  await sites.part(a, b);
-  await a.restart();
-  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
-  await sites.settle(a.read('sys/features'));
+test('a group that grew in steps keeps its list until a write needs shards, and its old rows then grant nothing', async () => {
+  const { a, clock } = await Sites.pair();
   await addEntities(a);
   const id = (await setMembers(a, IDS.slice(0, 4000))).text('data.id');
   await setMembers(a, IDS);
   const stored = await a.vault.core.store.read((tx) => getJson<Record<string, unknown>>(tx, groupKey(id)));
   assert.deepEqual(stored?.['memberEntityIds'], IDS);
-  const refused = await a.send('update', STAFF, { member_entity_ids: [] });
-  assert.match(refused.text('errors'), /cannot use the feature large-groups yet/);
   assert.deepEqual(await groupsOf(a, 'e4000'), [id]);
 
-  await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
   await setMembers(a, []);
   await setMembers(a, ['e4001']);
   assert.deepEqual([await groupsOf(a, 'e4000'), await groupsOf(a, 'e4001')], [[], [id]]);

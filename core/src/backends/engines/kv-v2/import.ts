@@ -7,7 +7,6 @@ import { type Bytes, utf8 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import { useMountFeature } from '../../../model/mounts/restrictions.ts';
 import type { History, Version } from './history.ts';
 import { dropVersions, type MountStorage, storeHistory, storeVersion } from './secrets.ts';
 
@@ -25,7 +24,7 @@ const AS_MIGRATED_BYTES_MAX = 256 * 1024;
  * `documentOf` returns nothing keeps its stored document, or else is marked as destroyed.
  */
 export async function importSecret(
-  storage: MountStorage & Pick<Context, 'env' | 'useFeature'>,
+  storage: MountStorage & Pick<Context, 'env'>,
   path: string,
   history: History,
   stored: History | undefined,
@@ -33,7 +32,6 @@ export async function importSecret(
 ): Promise<void> {
   if (/(?:^|\/)\.{0,2}(?:\/|$)|\p{Cc}/u.test(path)) throw badRequest('this path cannot be requested');
   checkNumbers(history);
-  if (history.metadataCasRequired) await useMountFeature(storage);
   const pace = paceOf(storage.env);
   const before = stored?.versions ?? {};
   const versions: Record<string, Version> = {};

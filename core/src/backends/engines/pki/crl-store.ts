@@ -31,12 +31,7 @@ import {
 import { lowestListNumber } from './crl-number.ts';
 import { configAt } from './settings.ts';
 
-export const crlConfig = configAt(
-  'config/crl',
-  CRL_SETTINGS,
-  {},
-  ({ max_crl_entries }) => max_crl_entries > 0,
-);
+export const crlConfig = configAt('config/crl', CRL_SETTINGS);
 
 export type CrlStorage = PkiStorage & Pick<ExternalContext, 'epochs'>;
 

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REVOCATION_LEASES_INLINE_MAX } from '../../../base/limits.ts';
-import { ABILITIES } from '../../../replication/link/program.ts';
 import { EC, WEB } from '../../../testing/backends/pki.ts';
 import { Regions } from '../../../testing/regions.ts';
-import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
+import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 
 const MANY = REVOCATION_LEASES_INLINE_MAX + 20;
 
@@ -71,27 +70,4 @@ test('so do those that a performance secondary has issued', async () => {
   const issued = await sites.settle(issue(b, 2));
   await sites.settle(a.write('sys/remount', { from: 'pki', to: 'web' }));
   assert.equal(await revoked(sites, b, 'web', issued), 0);
-});
-
-test('no older version gets a move whose leases are not all released yet', async () => {
-  const { sites, a } = await mounted();
-  const b = await sites.add('b');
-  const isGated = () => a.vault.core.barrier.ledger.features().includes('local-released-leases');
-  await a.write(`${DR}/primary/enable`);
-  const { features } = ABILITIES;
-  Object.assign(ABILITIES, { features: features.filter((name) => name !== 'local-released-leases') });
-  await sites.enable(a, b).finally(() => Object.assign(ABILITIES, { features }));
-  await sites.settle(issue(a, 2));
-  await sites.settle(a.write('sys/remount', { from: 'pki', to: 'web' }));
-  await sites.settle(a.write('sys/remount', { from: 'web', to: 'pki' }));
-  const issued = await sites.settle(issue(a, MANY));
-  await assert.rejects(
-    sites.settle(a.write('sys/remount', { from: 'pki', to: 'web' })),
-    /400.*local-released-leases.*runs a version without it/s,
-  );
-  await a.write('sys/leases/lookup', { lease_id: issued[0]?.leaseId });
-  await sites.settle(a.write(`${DR}/primary/disable`));
-  await a.write('sys/remount', { from: 'pki', to: 'web' });
-  assert.equal(isGated(), true);
-  assert.deepEqual([await revoked(sites, a, 'web', issued), isGated()], [0, false]);
 });

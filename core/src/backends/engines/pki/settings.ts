@@ -80,25 +80,15 @@ export function shownSettings<D extends Declared>(declared: D, settings: Setting
   );
 }
 
-/**
- * Defines a stored configuration of the mount. `initial` has the defaults that a declaration cannot express. `needsFormat3` says
- * whether it has a restriction that older servers would ignore. It is then stored in document format 3, which they refuse to
- * read.
- */
-export function configAt<D extends Declared>(
-  key: string,
-  declared: D,
-  initial: Partial<Settings<D>> = {},
-  needsFormat3: (settings: Settings<D>) => boolean = () => false,
-) {
+/** Defines a stored configuration of the mount. `initial` has the defaults that a declaration cannot express. */
+export function configAt<D extends Declared>(key: string, declared: D, initial: Partial<Settings<D>> = {}) {
   let defaults: Settings<D> | undefined;
   const get = async (view: ReadTx): Promise<Settings<D>> => {
     defaults ??= { ...defaultsOf(declared), ...initial };
     // An entry may be older than a setting.
     return { ...defaults, ...(await getFrozenJson<Settings<D>>(view, key)) };
   };
-  const put = (view: Context['view'], settings: Settings<D>): void =>
-    putJson(view, key, settings, needsFormat3(settings) ? 3 : 2);
+  const put = (view: Context['view'], settings: Settings<D>): void => putJson(view, key, settings);
   return {
     get,
     put,

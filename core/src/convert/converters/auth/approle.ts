@@ -18,7 +18,7 @@ import type { Converter, Item, Section } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 import { renewedByMetadata } from './renewal.ts';
-import { gatedTokenSettings } from './token-fields.ts';
+import { tokenSettings } from './token-fields.ts';
 
 type Link = Pick<Role, 'name' | 'uuid' | 'localSecretIds'>;
 type Folders = { readonly secretIds: string; readonly accessors: string };
@@ -65,7 +65,7 @@ async function convertRole(item: Item): Promise<void> {
     secretIdBoundCidrs: loginCidrs(stored),
     secretIdNumUses: stored.number('secret_id_num_uses'),
     secretIdTtlMs: stored.ms('secret_id_ttl'),
-    ...(await gatedTokenSettings(item, stored, TWINS)),
+    ...tokenSettings(stored, TWINS),
   };
   await putRole(item.view, env, role, undefined);
   putJson(item.links, linkKey(item, folder), link);

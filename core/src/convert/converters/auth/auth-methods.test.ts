@@ -109,10 +109,9 @@ for (const [type, key, entry] of [
   ['jwt', 'role/a', {}],
   ['ldap', 'config', CONFIG],
 ] as const) {
-  test(`${type} keeps token_strictly_bind_ip, which starts its feature`, async (t) => {
+  test(`${type} keeps token_strictly_bind_ip`, async (t) => {
     const { site } = await converted(t, sourceOf(type, key, { ...entry, token_strictly_bind_ip: true }));
     assert.equal((await site.read(`auth/m/${key}`)).at('data.token_strictly_bind_ip'), true);
-    assert.ok((await site.read('sys/features')).at('data.in_use.ip-bound-tokens'));
   });
 }
 
@@ -254,7 +253,6 @@ test('a login with Google Workspace converts without a call, and the report says
     const { site, notes } = await converted(t, sourceOf('oidc', 'config', config));
     assert.match(notes.join(), note);
     assert.deepEqual((await site.read('auth/m/config')).at('data.provider_config'), shown);
-    assert.ok(site.vault.core.barrier.ledger.features().includes('oidc-directory'));
   }
 });
 

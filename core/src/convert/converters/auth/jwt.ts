@@ -10,7 +10,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
-import { gatedTokenSettings } from './token-fields.ts';
+import { tokenSettings } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
 export const TWINS = {
@@ -103,7 +103,7 @@ async function convertRole(item: Item): Promise<void> {
     oidcScopes: list('oidc_scopes'),
     maxAgeMs: stored.ms('max_age'),
     verboseLogging: stored.flag('verbose_oidc_logging'),
-    ...(await gatedTokenSettings(item, stored, TWINS)),
+    ...tokenSettings(stored, TWINS),
   });
 }
 

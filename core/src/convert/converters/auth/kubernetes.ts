@@ -5,7 +5,7 @@ import { putRole } from '../../../backends/auth/kubernetes/role.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { renewedByMetadata } from './renewal.ts';
-import { gatedTokenSettings } from './token-fields.ts';
+import { tokenSettings } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
 export const TWINS = {
@@ -58,6 +58,6 @@ async function convertRole(item: Item): Promise<void> {
     namespaceSelector,
     audience: stored.text('audience'),
     aliasNameSource: stored.choice('alias_name_source', ['serviceaccount_uid', 'serviceaccount_name']),
-    ...(await gatedTokenSettings(item, stored, TWINS)),
+    ...tokenSettings(stored, TWINS),
   });
 }

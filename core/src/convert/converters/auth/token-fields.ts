@@ -4,8 +4,6 @@ import { type OldTokenField, shownOldNames } from '../../../backends/auth/old-to
 import { shownTokenFields, type TokenParameters } from '../../../backends/auth/token-parameters.ts';
 import { shortRange } from '../../../base/cidr.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import { useMountFeature } from '../../../model/mounts/restrictions.ts';
-import type { Item } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 
@@ -54,20 +52,6 @@ export function tokenSettings<Old extends OldTokenField>(
   if ([ttlMs, maxTtlMs, token.explicitMaxTtlMs, token.periodMs, token.numUses].some((limit) => limit < 0))
     throw new Unconvertible('a TTL or the use count of its tokens is negative');
   return { token, oldNames };
-}
-
-/**
- * Like `tokenSettings`, but also records that the mount uses a newer storage feature, if it does. For a role that is stored
- * directly, without a request.
- */
-export async function gatedTokenSettings<Old extends OldTokenField>(
-  item: Item,
-  stored: Stored,
-  twins: Twins<Old>,
-): Promise<TokenSettings<Old>> {
-  const settings = tokenSettings(stored, twins);
-  if (settings.token.isIpBound) await useMountFeature(item);
-  return settings;
 }
 
 /** Converts the token settings to request fields, with durations in seconds. */

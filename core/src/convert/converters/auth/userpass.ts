@@ -5,7 +5,7 @@ import { PASSWORD_HASH_COST } from '../../../base/limits.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import type { Stored } from '../../source/stored.ts';
 import { renewedByMetadata } from './renewal.ts';
-import { gatedTokenSettings } from './token-fields.ts';
+import { tokenSettings } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
 export const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };
@@ -17,7 +17,7 @@ export const userpassConverter: Converter = {
 
 async function convertUser(item: Item): Promise<void> {
   const stored = item.stored();
-  const { token, oldNames } = await gatedTokenSettings(item, stored, TWINS);
+  const { token, oldNames } = tokenSettings(stored, TWINS);
   putUser(item.view, item.name, { passwordHash: await hashOf(item, stored), token, legacy: oldNames });
 }
 

@@ -120,7 +120,6 @@ async function entitiesOf(
 async function aliasOf(item: Item, stored: Decoded<typeof ALIAS>): Promise<GroupAlias | undefined> {
   const mount = item.mountOfAlias(stored.mountAccessor);
   if (!(await admitAlias(item, 'group', stored, mount !== undefined))) return undefined;
-  if (mount?.local) await item.useFeature('group-aliases-local');
   return {
     id: idOf(stored.id),
     mountAccessor: idOf(stored.mountAccessor),

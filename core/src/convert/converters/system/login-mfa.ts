@@ -89,7 +89,6 @@ async function writeEnforcement(
   ];
   for (const excluded of covered.filter((one) => item.isExcluded(one)))
     item.note(path, `it no longer covers the users of the excluded identity/${excluded}`);
-  await item.useFeature('login-mfa');
   await putEnforcement(tx, {
     id,
     name,

@@ -4,13 +4,7 @@
  * and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
  */
 import { uuid } from '../../../base/ids.ts';
-import {
-  isNamespaceId,
-  NAMESPACE_ID_LENGTH,
-  type Namespace,
-  namespaceId,
-  namespacePath,
-} from '../../../base/namespace.ts';
+import { isNamespaceId, type Namespace, namespaceId, namespacePath } from '../../../base/namespace.ts';
 import { checkNamespaceName } from '../../../model/namespaces/names.ts';
 import { childNamespace, nameOf, namespaceById, storeNamespace } from '../../../model/namespaces/registry.ts';
 import { createDefaultPolicies } from '../../../model/policy/policies.ts';
@@ -82,7 +76,6 @@ export async function convertNamespace(
     await checkIdAndPath(inNamespace(call.tx, parent.namespace), namespace);
     mounts = await readMountRows(call.env, call.source, prefix);
     await call.useFeature('namespaces');
-    if (namespace.id.length > NAMESPACE_ID_LENGTH) await call.useFeature('long-namespace-ids');
     storeNamespace(call.tx, {
       ...namespace,
       parentId: namespaceId(parent.namespace),

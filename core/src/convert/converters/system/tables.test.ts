@@ -69,10 +69,7 @@ test('a half-deleted or excluded namespace takes its descendants with it, and a 
   assert.deepEqual(notes.map((line) => line.split(':')[0]).sort(), ['dead/', 'sealed/']);
   assert.deepEqual((await call('list', 'sys/namespaces/')).at('data.keys'), ['sealed/']);
   assert.equal((await call('read', 'sealed/sys/mounts')).status, 503);
-  assert.deepEqual(Object.keys((await call('read', 'sys/features')).at('data.in_use') ?? {}), [
-    'long-namespace-ids',
-    'namespaces',
-  ]);
+  assert.ok((await call('read', 'sys/features')).at('data.in_use.namespaces'));
 });
 
 test('no namespace takes the ID or the place of another', async (t) => {

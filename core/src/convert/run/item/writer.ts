@@ -16,9 +16,8 @@ import type { Route } from '../../../model/logical/context.ts';
 import { ExternalCallNeeded } from '../../../model/logical/external-call.ts';
 import type { Json, Request, Response } from '../../../model/logical/request.ts';
 import { type MountEntry, pathInNamespace } from '../../../model/mounts/mount.ts';
-import { setsGatedField, useMountFeature } from '../../../model/mounts/restrictions.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
-import { storeFirstUse } from '../../../replication/link/first-use.ts';
+import { markData, storeFirstUse } from '../../../replication/link/first-use.ts';
 import type { Core, CoreConfig } from '../../../requests/kernel/core.ts';
 import {
   contextOf,
@@ -83,6 +82,11 @@ export class Writer {
     });
   }
 
+  /** Marks the output, which a warm standby stores without ever becoming active. */
+  markData(tx: Tx): Promise<void> {
+    return markData({ env: this.#featureEnv, config: this.#core.config }, tx);
+  }
+
   /** Records the use of a storage feature. The version gate is checked later, when the output is installed. */
   useFeature(tx: Tx, feature: Feature): Promise<void> {
     return storeFirstUse({ env: this.#featureEnv, config: this.#core.config }, tx, feature);
@@ -145,7 +149,6 @@ async function handle(pass: Pass, { tx }: Attempt, offline: Write['offline']): P
   await restartTransaction(pass, tx);
   STEPS.validate(pass);
   const [handler, context] = [handlerOf(pass), contextOf(pass)];
-  if (setsGatedField(pass.target.route.endpoint, context)) await useMountFeature(context);
   const { externalSteps } = handler;
   if (externalSteps === undefined) return handler(context);
   try {

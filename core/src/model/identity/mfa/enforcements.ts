@@ -1,6 +1,6 @@
 /**
  * The login enforcements, at `shared/identity/mfa/enforcement/<name>`. An enforcement requires MFA for the logins of certain
- * mounts, groups or entities. Storing one needs the feature flag `login-mfa`.
+ * mounts, groups or entities.
  */
 import { dataBytes } from '../../../base/footprint.ts';
 import { derive } from '../../../storage/barrier/derive.ts';

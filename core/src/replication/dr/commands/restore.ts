@@ -69,7 +69,6 @@ import { ROLE_KEY } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
 import { CLUSTER_KEY, mustHaveValidChecksumMac, snapshotOriginOf } from '../snapshot.ts';
 import { saveDifferences, saveStrandedEntries } from '../stranded/own-writes.ts';
-import { FAILOVER_FEATURE } from '../witness/configure.ts';
 import { mustHaveLostOriginal } from './replace-original.ts';
 
 export type RestoreOptions = {
@@ -377,7 +376,7 @@ async function restoreInPlace(
         await stagedBarrier.transact(async (tx) => tx.put(ON_CALL_EXPIRY_KEY, expiry));
       // Native batch tokens stay revoked through the root key. Imported ones are older than any rotation, and have keys in the data.
       if (barrier.cipherTermMin() > 0) await stagedBarrier.transact((tx) => deleteBatchKeys(tx, env));
-      for (const feature of [FAILOVER_FEATURE, ASSUMED_RENEWALS_FEATURE])
+      for (const feature of ['plugins', ASSUMED_RENEWALS_FEATURE] as const)
         if (ledger.features().includes(feature))
           await stagedBarrier.transact((tx) => storeFirstUse(deps, tx, feature));
       if (shares === 'restored') await noteRestoredShares(env, ledger, stagedBarrier);

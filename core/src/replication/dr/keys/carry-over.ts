@@ -28,11 +28,10 @@ import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-conf
 import { loadBytes } from '../../link/enroll/credentials.ts';
 import { holdsPin } from '../../link/enroll/registry.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
-import { rootKeyIdFor } from '../../skeleton/root-key/entries.ts';
 import { requestRootKey } from '../../skeleton/root-key/exchange.ts';
 import { listSecondaries, saveSecondary } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
-import { type CarriedRekey, Declined } from '../peer-rpc.ts';
+import type { CarriedRekey } from '../peer-rpc.ts';
 import { dialPrimary } from '../protocol/dial.ts';
 import { helloOf } from '../protocol/greeting.ts';
 import { withLineageProof } from '../protocol/lineage-proof.ts';
@@ -42,11 +41,11 @@ import { SHARES_ID } from './notes.ts';
 import type { ShareConflict } from './share-conflict.ts';
 import { KEY_TEXT } from './texts.ts';
 
-/** The transferred rekey. Release 0.2.0 has one root key, and sends neither its ID nor a public key. */
+/** The transferred rekey. */
 type Rekey = {
   readonly config: SealConfig;
   readonly sealedRootKey: string;
-  readonly rootKeyId?: string;
+  readonly rootKeyId: string;
   readonly publicKey?: string | undefined;
   readonly backup?: RekeyBackup | undefined;
 };
@@ -76,13 +75,7 @@ export async function installRekey(dr: DrParts, { rekey, proof }: CarriedRekey):
   if (!equalConstantTime(proofOf(dr, rekey, rotated), fromHex(proof) ?? EMPTY))
     throw badRequest(KEY_TEXT.notOfThisSet);
   // Only `packRekey` on a cluster with these keys can produce a valid MAC.
-  const {
-    config,
-    sealedRootKey,
-    publicKey,
-    backup,
-    rootKeyId = rootKeyIdFor(barrier, undefined),
-  } = JSON.parse(rekey) as Rekey;
+  const { config, sealedRootKey, publicKey, backup, rootKeyId } = JSON.parse(rekey) as Rekey;
   if (!haveSameShares(config, (await seal.presentShares()).config)) {
     const keys = {
       sealedRootKey: loadBytes(sealedRootKey),
@@ -142,9 +135,6 @@ async function rotatedKeyOfPrimary(
   const { channel, welcome } = await dialPrimary(env, network, link, hello, dr.state.signal());
   try {
     const [id, ...retired] = welcome.rootKeyIds ?? [];
-    // A primary of an earlier release would store the sealed root key unchanged, and no key shares would then unseal it.
-    if (id === undefined && barrier.rootKeyInfo().generation > 1)
-      throw new Declined(KEY_TEXT.carryNeedsUpgrade);
     if (id === undefined || retired.length === 0) return undefined;
     return await requestRootKey(env.crypto, link.packageKey, id, async (request) => {
       await channel.sendWithin(request, CONNECT_MS_MAX);

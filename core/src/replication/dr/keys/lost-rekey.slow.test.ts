@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEAL_CONFIG_KEY } from '../../../storage/barrier/barrier.ts';
-import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
-import { readSealConfig, type SealConfig } from '../../../storage/seal/seal-config.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { adoptShares } from '../../../storage/seal/adopted-shares.ts';
+import { readSealConfig } from '../../../storage/seal/seal-config.ts';
+import { putShareEntries } from '../../../storage/seal/sealed-shares.ts';
 import { type Answer, DR, type Site, Sites } from '../../../testing/sites.ts';
-import { ABILITIES } from '../../link/program.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../../testing/snapshot.ts';
 
 const LOST = `${DR}/lost-rekey`;
@@ -130,18 +130,14 @@ test('follow and failback stop at a lost rekey until it is carried over', async 
   }
 });
 
-test('a rekey that release 0.1.0 has stranded is put back', async (t) => {
-  // That release keeps the root key.
-  const { features } = ABILITIES;
-  Object.assign(ABILITIES, { features: features.filter((name) => name !== 'root-key-rotation') });
-  t.after(() => Object.assign(ABILITIES, { features }));
+test('a rekey that release 0.1.0 has stranded is put back', async () => {
   const { sites, a, b, made, heal, old } = await failedOver(async (sites, a) => {
-    const { keys } = await rekey(sites, a, [a.keys.unseal]);
-    await a.vault.core.store.transact(async (tx) => {
-      const config = await getJson<SealConfig>(tx, SEAL_CONFIG_KEY);
-      putJson(tx, SEAL_CONFIG_KEY, { ...config, replaces: undefined, time: undefined });
-    });
-    return keys;
+    // That release keeps the root key, and no order of rekeys.
+    const { env, barrier, store } = a.vault.core;
+    const key = env.entropy.bytes(32);
+    const entries = adoptShares(env, { shares: 1, threshold: 1, key }, barrier.rootKey());
+    await sites.settle(store.transact(async (tx) => putShareEntries(tx, entries)));
+    return [toHex(key)];
   });
   await heal();
   // That release rejoined without stopping.

@@ -35,8 +35,6 @@ export const KEY_TEXT = {
     `synchronous mode allows no root key rotation while a secondary is unreachable: ${listed(secondaries)}. Revoke a secondary that is lost or no longer trusted. ${REMEDY}`,
   sealHoldsUp: (secondaries: readonly string[]) =>
     `synchronous mode allows no new root key while the seal of a secondary fails: ${listed(secondaries)}. It could confirm no further write. Repair its key service first`,
-  carryNeedsUpgrade:
-    'the rekey has replaced the root key, which the version of the primary does not support: upgrade it',
   rekeyWillLack: (clusters: readonly string[]) =>
     `Not reachable now: ${listed(clusters)}. A cluster without the rekey opens only with the old shares, so ${keepUntil(clusters)}.`,
   restoredShares: (clusters: readonly string[]) =>

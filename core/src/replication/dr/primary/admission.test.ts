@@ -12,8 +12,9 @@ const head = { ...NO_HEAD, index: 10 };
 const ROW: KnownSecondary = { id: 'b', pin: 'p', created: 0, expires: 1000, usedBy: undefined };
 const HELLO: Hello = {
   kind: 'hello',
-  version: 1,
-  software: '0.1.0',
+  version: 5,
+  software: '0.6.0',
+  abilities: ABILITIES,
   purpose: 'follow',
   setId: 'set',
   clusterId: 'B',
@@ -25,6 +26,7 @@ const HELLO: Hello = {
   apiAddress: '',
   clusterAddresses: [],
 };
+const OLDER = { abilities: { ...ABILITIES, features: ['namespaces'] } };
 const FACTS: AdmissionFacts = {
   setId: 'set',
   clusterId: 'A',
@@ -36,7 +38,6 @@ const FACTS: AdmissionFacts = {
   copy: false,
   proven: true,
   elsewhere: false,
-  strict: false,
   features: [],
   now: 500,
 };
@@ -50,22 +51,10 @@ test('each reason to refuse a secondary has its code, and nothing else is refuse
     ['another set', { setId: 'other' }, {}, 'set'],
     ['a token that was not used in time', {}, { now: 1001 }, 'expired'],
     ['a token that another cluster used', {}, { row: { ...ROW, usedBy: 'C' } }, 'used'],
-    ['a release without auto-unseal, of a strict set', {}, { strict: true }, 'version'],
-    ['this release, of a strict set', { abilities: ABILITIES }, { strict: true }, 'welcome'],
-    ['a release without a feature in use', {}, { features: ABILITIES.features }, 'version'],
-    [
-      'this release, with that feature',
-      { abilities: ABILITIES },
-      { features: ABILITIES.features },
-      'welcome',
-    ],
-    [
-      'this release, with a newer feature',
-      { abilities: ABILITIES },
-      { features: ['of-tomorrow'] },
-      'version',
-    ],
-    ['a protocol that is too old', { version: 0 }, {}, 'version'],
+    ['a release with every feature in use', {}, { features: ABILITIES.features }, 'welcome'],
+    ['a release without a feature in use', {}, { features: ['of-tomorrow'] }, 'version'],
+    ['a release before 0.5.0', OLDER, {}, 'version'],
+    ['its promotion', { ...OLDER, epochs: [E1, E2], purpose: 'announce' }, {}, 'threat'],
     ['anybody while fenced', {}, { fenced: true }, 'fenced'],
     ['a second process of one secondary', {}, { elsewhere: true }, 'busy'],
     ['news of another writer', { epochs: [E1, E2], clusterId: 'C' }, {}, 'threat'],

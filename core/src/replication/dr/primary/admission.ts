@@ -6,12 +6,11 @@
 import { type Features, unsupported } from '../../../storage/ledger/features.ts';
 import { isExpired } from '../../link/enroll/registry.ts';
 import { ENROLL_TEXT } from '../../link/enroll/texts.ts';
-import { AUTO_UNSEAL_FORMAT, abilitiesOf, tooOldText } from '../../link/program.ts';
+import { isSupportedPeer, tooOldText, unsupportedPeerText } from '../../link/program.ts';
 import type { History } from '../../sync/lineage.ts';
 import { COPY_TEXT } from '../copy-state.ts';
 import { type Threat, threatOf } from '../fencing/threat.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
-import { PROTOCOL_VERSION_MIN } from '../protocol/frames.ts';
 import type { Hello, RefuseCode } from '../protocol/handshake.ts';
 import { TEXT } from '../texts.ts';
 
@@ -47,8 +46,6 @@ export type AdmissionFacts = {
   readonly rotation?: string | undefined;
   /** Another process of the same secondary was active on another connection a moment ago. */
   readonly elsewhere: boolean;
-  /** Recovery keys cannot open the data, so a secondary needs an auto seal. */
-  readonly strict: boolean;
   /** The features in use. */
   readonly features: Features;
   readonly now: number;
@@ -58,9 +55,6 @@ const refuse = (code: RefuseCode, text: string): Admission => ({ kind: 'refuse',
 
 export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission {
   const { row } = facts;
-  if (hello.version < PROTOCOL_VERSION_MIN) {
-    return refuse('version', `protocol level ${hello.version} is too old: upgrade the secondary first`);
-  }
   if (row === undefined) return refuse('revoked', 'this secondary was revoked or is not known');
   if (row.id !== hello.secondaryId)
     return refuse('identity', 'the certificate belongs to another secondary id');
@@ -95,9 +89,10 @@ export function decideAdmission(hello: Hello, facts: AdmissionFacts): Admission 
   // A welcome would take a secondary from the original, or fence a cluster that announces a lower epoch (R62).
   if (facts.isOfOriginal) return refuse('busy', COPY_TEXT.refuses("admit the original's secondaries"));
   if (facts.former && hello.purpose !== 'announce') return refuse('revoked', TEXT.ofEarlierEpoch);
-  if (facts.strict && abilitiesOf(hello).format < AUTO_UNSEAL_FORMAT)
-    return refuse('version', TEXT.strictNeedsUpgrade);
-  const lacking = unsupported(facts.features, abilitiesOf(hello).features);
+  // The version comes last, so that a cluster of any release can fence this one.
+  const { features } = hello.abilities;
+  if (!isSupportedPeer(features)) return refuse('version', unsupportedPeerText('secondary', hello.software));
+  const lacking = unsupported(facts.features, features);
   if (lacking.length > 0) return refuse('version', tooOldText('the secondary', lacking));
   if (facts.elsewhere) return refuse('busy', 'this secondary is connected from another process');
   return { kind: 'welcome', row };

@@ -68,7 +68,7 @@ export class Handshake {
     known: AdmissionFacts['row'],
     peer: Pick<AdmissionFacts, 'mineAtTheirHead' | 'proven' | 'copy'>,
   ): AdmissionFacts {
-    const { env, barrier, clusterId, fenced, isStrict } = this.#deps;
+    const { env, barrier, clusterId, fenced } = this.#deps;
     const [row, rotation] = [this.#deps.row(), rotationOf(barrier)];
     const { pin, isConnectedElsewhere } = this.#incoming;
     const formerRow =
@@ -88,7 +88,6 @@ export class Handshake {
       former: former !== undefined,
       isOfOriginal: this.#deps.copyState.sharesSecondary((known ?? former)?.created ?? 0),
       elsewhere: isConnectedElsewhere(hello),
-      strict: isStrict(),
       features: barrier.ledger.features(),
       now: env.clock.now(),
     };

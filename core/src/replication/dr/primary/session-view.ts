@@ -64,7 +64,7 @@ export type SessionView = Heartbeat & {
   /** In the phase `compare`, the log is retained for it from this index on. */
   readonly pinned: number | undefined;
   readonly bytesSent: number;
-  /** The link load as of the last ping. Undefined for a secondary of 0.4.0 or earlier. */
+  /** The link load as of the last ping. */
   readonly load?: LinkLoad | undefined;
   /** When the primary requested the write lease that this secondary granted last. */
   readonly leaseAsked?: LeaseRequest | undefined;

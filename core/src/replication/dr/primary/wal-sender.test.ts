@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
+import { ABILITIES } from '../../link/program.ts';
 import { Session } from '../../skeleton/session.ts';
 import { FileServer } from '../../sync/file-server.ts';
 import { World } from '../../testing/world.ts';
@@ -60,7 +61,8 @@ async function keepsLog(first: Frame): Promise<void> {
     session: new Session(a.env, channelOver(connection, a.env), 'secondary', createScope().signal),
     hello: {
       kind: 'hello',
-      version: 1,
+      version: 5,
+      abilities: ABILITIES,
       software: '',
       purpose: 'follow',
       setId: '',

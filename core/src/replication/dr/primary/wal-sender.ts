@@ -17,7 +17,7 @@ import { DamagedEntry, type Head, type Ledger } from '../../../storage/ledger/le
 import type { QuorumSubmissions } from '../../../storage/seal/key-proofs.ts';
 import type { LinkLoad } from '../../link/frames/bulk-lane.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
-import { abilitiesOf, softwareOf, tooOldText } from '../../link/program.ts';
+import { softwareOf, tooOldText } from '../../link/program.ts';
 import { RisingIndex } from '../../skeleton/rising-index.ts';
 import type { RootKeyRequest, RootKeyResponse } from '../../skeleton/root-key/frames.ts';
 import type { Session } from '../../skeleton/session.ts';
@@ -31,13 +31,7 @@ import type { SyncRequest } from '../../sync/frames.ts';
 import { intactEntriesOf, repairFromPeer, reportRepaired } from '../../sync/intact-copies.ts';
 import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
-import {
-  BULK_KINDS,
-  type Frame,
-  type FrameKind,
-  REPAIR_FETCH_VERSION,
-  STRANDED_VERSION,
-} from '../protocol/frames.ts';
+import { BULK_KINDS, type Frame, type FrameKind } from '../protocol/frames.ts';
 import type { Hello, ReportedSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
@@ -123,7 +117,7 @@ export class WalSender implements Sender<SessionView> {
   constructor(deps: WalSenderDeps) {
     const { env, ledger, hello, session } = deps;
     const { secondaryId: id, clusterId, clusterName, instanceId, apiAddress, clusterAddresses } = hello;
-    const build = { software: softwareOf(hello), apiLevel: hello.apiLevel, abilities: abilitiesOf(hello) };
+    const build = { software: softwareOf(hello), apiLevel: hello.apiLevel, abilities: hello.abilities };
     this.hello = hello;
     this.session = session;
     this.#deps = deps;
@@ -163,16 +157,12 @@ export class WalSender implements Sender<SessionView> {
   }
 
   run(): Promise<void> {
-    // A release up to 0.4.0 does not resume its copy.
-    const release = () =>
-      this.#files.hasRequested() && !this.hello.interleaves ? this.#files.release() : undefined;
-    return this.#shipper
-      .metering(() => this.session.run((frame) => this.#handleFrame(frame), this.#deps.connected))
-      .finally(release);
+    return this.#shipper.metering(() =>
+      this.session.run((frame) => this.#handleFrame(frame), this.#deps.connected),
+    );
   }
 
   readonly strandedRows: StrandedRows = async (prefix, after) => {
-    if (this.hello.version < STRANDED_VERSION) throw new Fault('it runs an earlier release');
     // A command such as `update-primary` connects for one request, sends no heartbeat, and fails on any other frame.
     if (this.#heartbeat.lastHeartbeat === undefined && this.#stage.kind === 'comparing')
       throw new Fault('it does not follow this cluster yet');
@@ -181,8 +171,7 @@ export class WalSender implements Sender<SessionView> {
 
   /** Repairs damaged entries with the secondary's copies, and returns how many. One that does not respond is disconnected. */
   async repair(): Promise<number> {
-    const { env, ledger, hello } = this.#deps;
-    if (hello.version < REPAIR_FETCH_VERSION) return 0;
+    const { env, ledger } = this.#deps;
     const deadline = createScope(this.session.signal);
     env.timers.sleep(REPAIR_MS_MAX, deadline.signal).then(
       () => this.session.close(),

@@ -14,8 +14,9 @@ import {
 import { dialAddress } from '../../link/enroll/address.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
+import { isSupportedPeer, unsupportedPeerText } from '../../link/program.ts';
 import type { Link } from '../rows.ts';
-import { ALPN_DR, DR_CODEC, type Frame, PROTOCOL_VERSION, PROTOCOL_VERSION_MIN } from './frames.ts';
+import { ALPN_DR, DR_CODEC, type Frame, PROTOCOL_VERSION } from './frames.ts';
 import type { Hello, Refuse, RefuseCode, Welcome } from './handshake.ts';
 
 /** The primary's refusal of a connection. A fenced primary names its `successor`, the promoted cluster, if it knows it. */
@@ -87,9 +88,12 @@ function protocolOf(hello: Hello): ClientProtocol<Frame, Welcome> {
     welcomeIn(response) {
       if (response?.kind === 'refuse') throw new DrRefusal(response.code, response.text, response.successor);
       const welcome = expectFrame(response, 'welcome');
-      if (welcome.version > PROTOCOL_VERSION || welcome.version < PROTOCOL_VERSION_MIN) {
+      // An older primary is still told of a promotion, and its welcome still shows that it serves.
+      if (hello.purpose === 'announce') return welcome;
+      if (!isSupportedPeer(welcome.abilities.features))
+        throw new DrRefusal('version', unsupportedPeerText('primary', welcome.software));
+      if (welcome.version !== PROTOCOL_VERSION)
         throw new DrRefusal('version', `the primary uses protocol version ${welcome.version}`);
-      }
       return welcome;
     },
   };

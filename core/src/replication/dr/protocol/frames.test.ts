@@ -26,6 +26,8 @@ const EPOCH: Epoch = {
   time: 5,
 };
 const RECORD = { index: 7, hash: hash('5'), bytes: Uint8Array.of(1, 2, 3) };
+const NO_ABILITIES = { format: 0, types: [], features: [] };
+const ABILITIES = { format: 3, types: ['kv'], features: ['plugins'] };
 const WHO = { apiAddress: 'https://a:8200', clusterAddresses: ['a:8201', 'b:8201'] };
 
 const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[] } = {
@@ -58,6 +60,7 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
       head: HEAD,
       time: 9,
       ...WHO,
+      abilities: NO_ABILITIES,
     },
     {
       kind: 'hello',
@@ -74,12 +77,24 @@ const EVERY: { readonly [K in FrameKind]: readonly Extract<Frame, { kind: K }>[]
       ...WHO,
       proof: new Uint8Array(32).fill(7),
       clusterName: 'site-a',
+      abilities: ABILITIES,
     },
   ],
   welcome: [
-    { kind: 'welcome', version: 1, software: 'x', clusterId: 'c', epochs: [], head: HEAD, time: 0, ...WHO },
     {
       kind: 'welcome',
+      version: 1,
+      software: 'x',
+      clusterId: 'c',
+      epochs: [],
+      head: HEAD,
+      time: 0,
+      ...WHO,
+      abilities: NO_ABILITIES,
+    },
+    {
+      kind: 'welcome',
+      abilities: ABILITIES,
       version: 1,
       software: 'x',
       clusterId: 'c',

@@ -16,19 +16,8 @@ import { STREAM_FRAMES } from './stream.ts';
 /** Vault's name of the DR protocol on the cluster port. */
 export const ALPN_DR = 'replication_dr_v1';
 
-/** Peers use the lower of their two versions. Every release is at or above the minimum. */
+/** Peers use the lower of their two versions. This is that of 0.5.0, the oldest release with which this one replicates. */
 export const PROTOCOL_VERSION = 5;
-export const PROTOCOL_VERSION_MIN = 1;
-/** The first version in which a primary serves a scan-request. */
-export const SCAN_VERSION = 2;
-/** The first version in which a secondary serves a stranded-request. */
-export const STRANDED_VERSION = 3;
-/** The first version in which a primary serves a checkpoint-request. */
-export const FILE_COPY_VERSION = 4;
-/** The first version in which an ack may cover WAL entries that are durable but not yet applied. */
-export const UNAPPLIED_ACK_VERSION = 4;
-/** The first version in which a secondary serves a fetch-request. */
-export const REPAIR_FETCH_VERSION = 5;
 
 const FRAMES = [
   ...HANDSHAKE_FRAMES,

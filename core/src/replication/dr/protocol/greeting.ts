@@ -71,7 +71,7 @@ export function welcomeTo(hello: Hello, { env, barrier, self, software, apiLevel
   const { clusterId, clusterName, apiAddress, clusterAddresses } = self;
   return withLineageProof(barrier, {
     kind: 'welcome',
-    version: Math.min(PROTOCOL_VERSION, hello.version),
+    version: PROTOCOL_VERSION,
     software,
     ...(apiLevel && { apiLevel }),
     ...(hello.interleaves && { interleaves: true, measures: true }),

@@ -52,7 +52,8 @@ const SENDER_STATE = {
    */
   proof: appended(bytes, EMPTY, (proof) => proof.length === 0),
   clusterName: CLUSTER_NAME,
-  abilities: appended(ABILITIES, { format: 0, types: [], features: [] }, ({ format }) => format === 0),
+  /** Version 0.1.0 sends none. Its frames are read, so that it can be fenced, and told why it is refused. */
+  abilities: defaulted(ABILITIES, { format: 0, types: [], features: [] }),
   rootKeyIds: ROOT_KEY_IDS,
   /** MACs that show which root keys the sender has. */
   keyProofs: KEY_PROOFS,
@@ -129,7 +130,7 @@ const BOOTSTRAP_REQUEST = frame(4, 'bootstrap-request', { publicKey: bytes });
 const BOOTSTRAP_PACKAGE = frame(5, 'bootstrap-package', {
   /** The root key in a box of `enroll/sealed-box.ts`. */
   sealed: bytes,
-  /** The recovery keys cannot open the data. An earlier release, which would ignore this, is refused at its hello. */
+  /** The recovery keys cannot open the data. */
   strict: appended(flag, false),
 });
 

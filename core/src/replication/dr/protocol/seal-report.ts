@@ -1,5 +1,5 @@
 /**
- * The last field of a heartbeat: the health of the sender's auto seal. A cluster with a Shamir seal and an earlier release send
+ * The last field of a heartbeat: the health of the sender's auto seal. A cluster with a Shamir seal sends
  * none. It holds no message of the key service, because readiness shows it without a token.
  */
 import type { AutoSealHealth } from '../../../storage/seal/seal-health.ts';

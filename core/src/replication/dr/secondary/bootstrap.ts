@@ -19,7 +19,6 @@ import { FileCopy, type FileCopyOptions } from '../../sync/by-files.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
 import type { DrParts } from '../parts.ts';
 import { dialPrimary } from '../protocol/dial.ts';
-import { FILE_COPY_VERSION, SCAN_VERSION } from '../protocol/frames.ts';
 import { helloOf, NO_HEAD } from '../protocol/greeting.ts';
 import type { BootstrapRow, Link } from '../rows.ts';
 import { saveOwnWrites } from '../stranded/own-writes.ts';
@@ -87,7 +86,7 @@ export class DrBootstrap extends Bootstrap {
       tracker.connected({ primaryClusterId: welcome.clusterId });
       tracker.recordBootstrapContact(welcome.head);
       connection.start();
-      const [{ version, measures }, { buffers }, primary] = [welcome, channel.connection, connection.sync];
+      const [{ buffers }, primary] = [channel.connection, connection.sync];
       const source = {
         primary,
         buffers,
@@ -95,12 +94,12 @@ export class DrBootstrap extends Bootstrap {
         progress: tracker.syncing(),
         bytesPerSecond: config.syncBytesPerSecond ?? 0,
       };
-      let staged = version >= FILE_COPY_VERSION ? await this.#copyFiles(source, signal) : undefined;
+      let staged = await this.#copyFiles(source, signal);
       if (staged === undefined) {
         await this.#fileCopy.abandon();
         staged = this.staged.ledger ?? this.staged.hold(await barrier.ledger.stage());
-        const [disks, scans] = [{ ledger: staged, raft }, version >= SCAN_VERSION];
-        await runSync(env, { ...source, ledger: staged, disks, scans, measures }, signal);
+        const disks = { ledger: staged, raft };
+        await runSync(env, { ...source, ledger: staged, disks }, signal);
       }
       // This cluster has written nothing since it began to join, so what is saved now is complete.
       const { setId } = identity;

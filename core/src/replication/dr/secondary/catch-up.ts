@@ -61,8 +61,7 @@ export async function catchUp(
   if (ledger.repairing() && ledger.head().index > 0) {
     stranded = await strand(context, primary, Math.min(ledger.head().index, welcome.head.index));
   }
-  const syncing = { ...context, measures: welcome.measures };
-  if (plan.way !== 'stream') await sync(syncing, primary, stranded, signal);
+  if (plan.way !== 'stream') await sync(context, primary, stranded, signal);
   for (;;) {
     assert(!ledger.repairing(), 'a partially synced ledger has no position to stream from');
     if (context.keyring.isStale) await loadKeyring(context);
@@ -70,7 +69,7 @@ export async function catchUp(
     const { result } = await connection.follow(index, hash);
     if (result === 'following') return;
     if (result === 'diverged') stranded = await strand(context, primary, Math.min(index, welcome.head.index));
-    await sync(syncing, primary, stranded, signal);
+    await sync(context, primary, stranded, signal);
   }
 }
 
@@ -115,7 +114,7 @@ async function strand(
  * quarantine.
  */
 async function sync(
-  context: CatchUpContext & { readonly measures: boolean | undefined },
+  context: CatchUpContext,
   primary: SyncClient,
   stranded: StrandedSet | undefined,
   signal: Signal,
@@ -134,7 +133,6 @@ async function sync(
       progress: tracker.syncing(),
       bytesPerSecond: syncBytesPerSecond,
       disks: context.disks,
-      measures: context.measures,
       keyEntries: { keys: KEY_ENTRIES, adopt: adoptKeys },
       replaced: (entries) =>
         stranded?.complete === false

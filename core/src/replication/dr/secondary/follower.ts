@@ -158,5 +158,6 @@ export class DrFollower extends Follower<WalReceiver> {
 function refusedAs(refusal: DrRefusal | undefined): SecondaryView['refused'] {
   const code = refusal?.code;
   if (code === undefined || code === 'busy' || code === 'revoked') return code;
+  if (code === 'version') return 'busy';
   return code === 'fenced' ? 'replaced' : 'rejected';
 }

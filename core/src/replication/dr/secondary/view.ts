@@ -30,8 +30,8 @@ export type SecondaryView = {
   /** Why it is not streaming. Contains no secrets. */
   readonly error: string | undefined;
   /**
-   * Set if the last connection attempt reached a running primary that refused this cluster. `busy` is temporary, `rejected` and
-   * `revoked` last until it has a new token, and `replaced` means that the primary is fenced.
+   * Set if the last connection attempt reached a running primary that refused this cluster. `busy` ends with its cause,
+   * `rejected` and `revoked` last until it has a new token, and `replaced` means that the primary is fenced.
    */
   readonly refused: 'busy' | 'rejected' | 'revoked' | 'replaced' | undefined;
   /** The last connection ended because the differences do not fit the disks. */
@@ -43,7 +43,7 @@ export type SecondaryView = {
   readonly heardMonotonic: number | undefined;
   readonly fresh: Freshness | undefined;
   readonly roundTripMs: number;
-  /** The link load as of the last pong. Undefined for a primary of 0.4.0 or earlier. */
+  /** The link load as of the last pong. */
   readonly load?: LinkLoad | undefined;
   /** The digest of the primary's signed reports as of the last pong. Undefined if it has none. */
   readonly primaryReports?: string | undefined;

@@ -12,14 +12,13 @@ import { createScope, type Scope } from '../../../base/scope.ts';
 import { durableIndex } from '../../../storage/ledger/inbox/durable-index.ts';
 import { Divergence, type Head, type KeyEntries, type Ledger } from '../../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../../storage/ledger/wal/record.ts';
-import { abilitiesOf, softwareOf } from '../../link/program.ts';
+import { softwareOf } from '../../link/program.ts';
 import { AnnouncedHeads } from '../../skeleton/announced-heads.ts';
 import type { Receiver } from '../../skeleton/follower.ts';
 import { Quarantine } from '../../skeleton/stranded/quarantine.ts';
 import { type StrandedRows, strandedRowsToSend } from '../../skeleton/stranded/rows.ts';
 import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
 import type { Dialled } from '../protocol/dial.ts';
-import { UNAPPLIED_ACK_VERSION } from '../protocol/frames.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { GrantResult, Pong } from '../protocol/heartbeat.ts';
 import type { Records, Rotation } from '../protocol/stream.ts';
@@ -96,7 +95,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       tracker.connected({
         primaryClusterId: welcome.clusterId,
         primaryClusterName: welcome.clusterName,
-        primaryAbilities: abilitiesOf(welcome),
+        primaryAbilities: welcome.abilities,
         primaryApiLevel: welcome.apiLevel,
       });
       this.#noteContact(welcome.head);
@@ -232,10 +231,9 @@ export class WalReceiver implements Receiver, FrameHandler {
     );
   }
 
-  /** Whether `records` are part of a backlog, and the primary distinguishes durable WAL entries from applied ones. */
+  /** Whether `records` are part of a backlog, which is acknowledged before it is applied. */
   #appliesLater({ records, head }: Records): boolean {
     const { welcome } = this.#dialled;
-    if (welcome.version < UNAPPLIED_ACK_VERSION) return false;
     const wasMissed = records.some(({ index }) => index <= welcome.head.index);
     return wasMissed || head === undefined || head.index - this.#ledger.head().index > DIRECT_RECORDS_MAX;
   }

@@ -11,7 +11,6 @@
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import { ASSUMED_RENEWALS_FEATURE } from '../../../model/tokens/assumed-renewal.ts';
-import type { Feature } from '../../../storage/ledger/features.ts';
 import { listSecondaries } from '../known-secondaries.ts';
 import type { WitnessParts } from './parts.ts';
 import type { PrimarySide } from './primary-side.ts';
@@ -24,8 +23,6 @@ import {
 } from './settings.ts';
 import { WITNESS_TEXT } from './texts.ts';
 import { RESPONSE_MS_MAX } from './timing.ts';
-
-export const FAILOVER_FEATURE: Feature = 'local-auto-failover';
 
 type Secondary = { readonly id: string; readonly clusterId: string; readonly name?: string | undefined };
 
@@ -44,11 +41,10 @@ export async function configureAutoFailover(
   if (unsafe !== undefined) throw badRequest(unsafe);
   const repairs = change.mode === before.mode && side.renewer.needsOperator;
   const setsUp = next.mode !== 'off' && (repairs || needsSetup(before, next));
-  // Even a command without a change stores the settings, which turns on the feature flags that an earlier release did not have.
-  // That waits for such a command, because it rules out a downgrade.
+  // Even a command without a change stores the settings, which turns on assumed renewals in a pair that 0.4.0 has set up.
   if (!setsUp && isSame(before, next))
     return before.mode === 'on' ? store(parts, parts.settings()) : undefined;
-  if (setsUp) await checkWitness(parts, side);
+  if (setsUp) await checkWitness(side);
   side.run();
   await side.whileDisarmed('its settings are being changed', async (isFree) => {
     if (!isFree || (next.mode !== 'on' && !(await side.confirmLease()))) mustBeOffOrSuspended(parts);
@@ -121,10 +117,9 @@ function isSame(before: FailoverSettings, next: FailoverSettings): boolean {
   return JSON.stringify(before) === JSON.stringify({ ...next, revision: before.revision });
 }
 
-async function checkWitness({ deps }: WitnessParts, side: PrimarySide): Promise<void> {
+async function checkWitness(side: PrimarySide): Promise<void> {
   const failure = await side.client.probe(side.signal);
   if (failure !== undefined) throw badRequest(failure.error);
-  await deps.barrier.read(async (tx) => deps.versionGate?.().check(tx, FAILOVER_FEATURE));
 }
 
 /** Writes the record anew, and stores the settings once the designated secondary has found it in its own witness. */
@@ -165,9 +160,8 @@ async function silentAmong(
 function store(parts: WitnessParts, autoFailover: FailoverSettings): Promise<void> {
   const { barrier, versionGate } = parts.deps;
   return barrier.transact(async (tx) => {
-    if (autoFailover.mode !== 'off') await versionGate?.().use(tx, FAILOVER_FEATURE);
     if (promisesRenewals(autoFailover) && !autoFailover.paused)
-      await versionGate?.().useIfSupported(tx, ASSUMED_RENEWALS_FEATURE);
+      await versionGate?.().use(tx, ASSUMED_RENEWALS_FEATURE);
     await parts.store.amendIn(tx, 'primary', (row) => ({ ...row, autoFailover }));
   });
 }

@@ -15,8 +15,6 @@ export type Claimant = {
   readonly settings: FailoverSettings;
   readonly epochIds: readonly string[];
   readonly durable: number;
-  /** The last heartbeat named the primary's last write to the record. */
-  readonly hasPermit: boolean;
 };
 
 /** Returns why `claimant` may not take over, or undefined if it may. */
@@ -24,8 +22,6 @@ export function whyIneligible(record: WitnessRecord, claimant: Claimant): string
   const { clusterId } = claimant;
   if (record.holder !== claimant.primaryClusterId) return REASON.otherHolder;
   if (record.claims.some((claim) => claim.clusterId !== clusterId)) return REASON.claimed;
-  // A primary of 0.3.0 stores no position, so a write to the record after its last heartbeat rules out a takeover.
-  if (record.required === undefined) return claimant.hasPermit ? undefined : REASON.voided;
   const position = requiredPositionOf(record);
   if (position === 'open' || record.settings.revision !== claimant.settings.revision) return REASON.voided;
   const isReached = claimant.epochIds.includes(record.epoch.id) && claimant.durable >= position;

@@ -23,10 +23,7 @@ const REASON = shown(300);
 /** The limit of `rivals`, the clusters whose grants the lease needs: the secondaries of a primary, and those of the one before it. */
 const RIVALS_MAX = 2 * SECONDARIES_MAX;
 
-/**
- * What the primary tells the secondary to do: disarm (`open`), keep its state, or arm. No stamp looks like these, so a secondary
- * of 0.3.0 treats them as invalid permits.
- */
+/** What the primary tells the secondary to do: disarm (`open`), keep its state, or arm. No stamp looks like these. */
 export const PERMITS = { open: '', unchanged: 'unchanged', armed: 'armed' } as const;
 
 const SENT_TERMS = struct({
@@ -56,11 +53,11 @@ const SENT_TERMS = struct({
   /** Why the pair is not armed. */
   reason: REASON,
   recordId: text,
-  /** The primary understands `isUnstored` in a grant. A primary of 0.3.0 treats any grant as confirming a disarm. */
+  /** The primary understands `isUnstored` in a grant. A secondary of 0.5.0 reads it. */
   takesUnstored: appended(flag, false),
   /** For how long the primary has been unable to serve clients; 0 if it can. */
   unfitMs: appended(whole, 0),
-  /** One of the settings. It comes last because 0.3.0 reads the fields that follow them. */
+  /** One of the settings. */
   losslessRenewals: appended(flag, true),
 });
 type SentTerms = Of<typeof SENT_TERMS>;

@@ -14,7 +14,6 @@ import type { Signal } from '../../../base/env.ts';
 import { Jobs } from '../../../base/jobs.ts';
 import { orAborted, type Scope } from '../../../base/scope.ts';
 import { LOCAL_CAUSES } from '../../../model/ha/fitness.ts';
-import { versionOf } from '../../link/program.ts';
 import type { Moment, SessionView } from '../primary/session-view.ts';
 import { failoverIn } from '../rows.ts';
 import type { LeaseWitness } from '../safety/lease-witness.ts';
@@ -84,14 +83,12 @@ export class PrimarySide implements LeaseWitness {
       client,
       arming: this.#arming,
       signal: scope.signal,
-      mayRenew: () => this.#isActive() && !(this.#usesPermit() && this.#allowsTakeover()),
+      mayRenew: () => this.#isActive(),
       mustRenew: () =>
-        this.#silentGrantors().length > 0 ||
-        (Boolean(this.#designated()?.failover?.witnessError) && !this.#usesPermit()),
+        this.#silentGrantors().length > 0 || Boolean(this.#designated()?.failover?.witnessError),
       isUnfit: () =>
         this.#arming.intent === 'open' ? this.#whyUnfit() !== undefined : this.#allowsTakeover(),
       confirmed: () => this.#currentBacklog().confirmed,
-      mayAdvance: () => !this.#usesPermit(),
       fence,
     });
     const unwatch = parts.deps.barrier.ledger.onChange((keys, { index }) => {
@@ -329,9 +326,7 @@ export class PrimarySide implements LeaseWitness {
     else if (obstacle !== undefined) this.#arming.stopArming();
     else this.#arming.arm(this.#parts.deps.barrier.ledger.head().index);
     const reported = facts.session?.failover?.stamp ?? '';
-    this.#isConfirmed = this.#usesPermit()
-      ? reported === armedStamps[0] && !this.#lacksOtherGrant()
-      : armedStamps.includes(reported) || (this.#isConfirmed && armedStamps.length > 0);
+    this.#isConfirmed = armedStamps.includes(reported) || (this.#isConfirmed && armedStamps.length > 0);
     const wanted = `${this.#arming.intent} ${this.#silentGrantors().length > 0}`;
     if (wanted !== this.#desiredContent) this.#pollAt = 0;
     this.#desiredContent = wanted;
@@ -425,21 +420,12 @@ export class PrimarySide implements LeaseWitness {
   #allowsTakeover(): boolean {
     if (this.#arming.intent === 'open' || this.#whyUnfit() === undefined) return false;
     const session = this.#designated();
-    if (!session?.connected) return !this.#usesPermit();
+    if (!session?.connected) return true;
     const { obstacle, witnessError } = session.failover ?? {};
     // A secondary that has not checked its readiness yet counts as ready. Its active node is new, and a grant from it would delay
     // the takeover by a whole lease.
     const isReady = (obstacle === '' || obstacle === REASON.unchecked) && witnessError === '';
-    const isArmed = this.#arming.isStoredAtSecondary && (this.#isConfirmed || !this.#usesPermit());
-    return isReady && (isArmed || this.#commits.isStalled());
-  }
-
-  /**
-   * Whether the designated secondary runs 0.3.0, which takes over only from the very write to the record that its last heartbeat
-   * named.
-   */
-  #usesPermit(): boolean {
-    return versionOf(this.#designated()?.software ?? '') === '0.3.0';
+    return isReady && (this.#arming.isStoredAtSecondary || this.#commits.isStalled());
   }
 
   /**

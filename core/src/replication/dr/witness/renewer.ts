@@ -53,7 +53,6 @@ export type RenewerDeps = WitnessParts & {
   readonly isUnfit: () => boolean;
   /** The highest WAL index that the designated secondary has confirmed. */
   readonly confirmed: () => number;
-  readonly mayAdvance: () => boolean;
   readonly fence: (epoch: Epoch) => Promise<void>;
 };
 
@@ -90,11 +89,11 @@ export class Renewer {
 
   /** Whether the next poll has something to write. */
   get isDue(): boolean {
-    const { arming, deps, mustRenew, isUnfit, confirmed, mayAdvance } = this.#deps;
+    const { arming, deps, mustRenew, isUnfit, confirmed } = this.#deps;
     const { required, unfit } = this.#written?.record ?? {};
     if (this.stamp === undefined || arming.intent !== 'armed' || typeof required !== 'number') return true;
     if (mustRenew() || isUnfit() || unfit) return true;
-    return mayAdvance() && confirmed() > required && deps.env.clock.monotonic() >= this.#advanceAt;
+    return confirmed() > required && deps.env.clock.monotonic() >= this.#advanceAt;
   }
 
   /** The last valid record that it read. */

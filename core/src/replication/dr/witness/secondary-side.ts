@@ -223,7 +223,6 @@ export class SecondarySide {
       settings: settings(),
       epochIds: ledger.epochs().map(({ id }) => id),
       durable: durableIndex(ledger),
-      hasPermit: this.#permit === this.#silence.stamp,
     };
     return whyIneligible(reading.record, claimant) ?? this.#obstacle();
   }
@@ -261,7 +260,7 @@ export class SecondarySide {
     const { deps, settings } = this.#parts;
     const store = () => this.#storing.run(() => this.#storeSettings(terms && this.#settingsUnder(terms)));
     const mayDefer =
-      terms?.takesUnstored && this.#hasCommitted && sameJson(terms.settings, { ...settings(), ...DISARMED });
+      terms !== undefined && this.#hasCommitted && sameJson(terms.settings, { ...settings(), ...DISARMED });
     if (mayDefer && this.#isArming) return false;
     if (!mayDefer || sameJson(this.#settingsUnder(terms), settings())) return store().then(() => true);
     this.#isArming = true;

@@ -14,13 +14,7 @@ import { secondaryToken } from '../../dr/commands/secondary-token.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { findSecondary, saveSecondary } from '../../dr/known-secondaries.ts';
-import {
-  callPeer,
-  Declined,
-  type PeerRequestOf,
-  type PeerResponses,
-  UNKNOWN_REQUEST,
-} from '../../dr/peer-rpc.ts';
+import { callPeer, type PeerRequestOf, type PeerResponses } from '../../dr/peer-rpc.ts';
 import { withAddressesOf } from '../../dr/protocol/dial.ts';
 import { readSuccessionKey } from '../../dr/roster.ts';
 import type { Link, Peer } from '../../dr/rows.ts';
@@ -57,10 +51,7 @@ export async function requestReadmission(
   const packageKey = former.packageKey.publicKey;
   const keyProofs = proofsOf(dr, `readmit ${packageKey}`);
   const request = { kind: 'readmit', id: former.secondaryId, packageKey, keyProofs } as const;
-  const response = await callPeer(dr.deps, await route(signal), request, signal).catch((error: unknown) => {
-    if (!(error instanceof Declined) || error.message !== UNKNOWN_REQUEST) throw error;
-    return { refused: 'runs an earlier release' };
-  });
+  const response = await callPeer(dr.deps, await route(signal), request, signal);
   if ('refused' in response) return { primary, refused: response.refused };
   const { activation, failover } = response;
   const pair = loadPair(former.packageKey);

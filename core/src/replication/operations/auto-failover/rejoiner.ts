@@ -134,7 +134,7 @@ export class Rejoiner {
 
   /**
    * Tells the new primary which secondaries this cluster had revoked, because the failover may have lost that. A failure does not
-   * delay the rejoin, which the new primary may need for its write lease. Release 0.3.0 always declines.
+   * delay the rejoin, which the new primary may need for its write lease.
    */
   async #deliver(link: Link, signal: Signal): Promise<void> {
     const { clock } = this.#dr.deps.env;

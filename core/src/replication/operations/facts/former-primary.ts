@@ -7,7 +7,6 @@
 
 import type { Signal } from '../../../base/env.ts';
 import { Jobs } from '../../../base/jobs.ts';
-import { hasEndedMarks, MARKS_FEATURE } from '../../../model/logical/ended-marks.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { DrContext } from '../../dr/context.ts';
@@ -92,8 +91,6 @@ export async function recordStrandedCount({ deps, state }: DrContext): Promise<P
     const latest = await lastPromotion(tx);
     if (latest === undefined) return undefined;
     putJson(tx, PROMOTION_KEY, updated(latest));
-    if (updated(latest).strandedKept && (await hasEndedMarks(tx)))
-      await deps.versionGate?.().useIfSupported(tx, MARKS_FEATURE);
     return updated(latest);
   });
 }

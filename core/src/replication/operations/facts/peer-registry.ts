@@ -114,7 +114,6 @@ export class PeerRegistry {
     const subject = `${view.streamStarted} ${row.link.successorsAt}`;
     if (subject === this.#lastQueryKey) return;
     this.#lastQueryKey = subject;
-    // A primary of an earlier release does not respond.
     const response = await callPrimary(deps, row.link, { kind: 'introduce' }, signal).catch(() => undefined);
     if (response !== undefined && this.#list !== undefined)
       this.#list = { ...this.#list, peers: [response.self, ...response.peers] };

@@ -166,7 +166,7 @@ async function handOver(
     ({ subject, state }) => subject === known.id && state === 'stop',
   );
   if (gap !== undefined) throw badRequest(`${gap.reason} ${gap.remedy}`);
-  const forwards = request.takesRequests === true && dr.guard.settings.forwardingMs > 0;
+  const forwards = dr.guard.settings.forwardingMs > 0;
   let overlapMs = 0;
   const announce = async () => {
     if (forwards) overlapMs = dr.forwarding.overlapMs();
@@ -181,7 +181,7 @@ async function handOver(
     });
   };
   const demotion = () => demote(dr, { link, target: known, ...(forwards && { overlapMs }) });
-  const options = { announce, waitsForRequests: true, isBrief: request.awaitsCalls !== true };
+  const options = { announce, waitsForRequests: true };
   await (deps.drain?.(demotion, options) ?? announce().then(demotion));
   return null;
 }

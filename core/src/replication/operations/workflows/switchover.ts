@@ -150,7 +150,7 @@ async function requestHandOver(
   }
   if ((await loadAgreement(dr)) === undefined) {
     throw new Fault(
-      `${name} did not accept the switchover request (${reasonOf(failure)}) and keeps its role. If it runs an earlier release, demote it and run "failover" here`,
+      `${name} did not accept the switchover request (${reasonOf(failure)}) and keeps its role`,
     );
   }
   await dr.deps.env.timers.sleep(HELLO_MS_MAX, signal);

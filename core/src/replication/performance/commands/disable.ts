@@ -14,13 +14,14 @@ import { storeNewerPrimary } from '../fencing/newer-primary.ts';
 import { storePromotion } from '../fencing/promotion.ts';
 import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
+  DISABLED,
   FORMER_SECONDARIES_PREFIX,
   loadProgress,
   loadRole,
   retireAppliedFilter,
   SECONDARIES_PREFIX,
-  storeDisabled,
   storeProgress,
+  storeRole,
 } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 
@@ -40,7 +41,7 @@ export function disable(roles: PerformanceRoleMachine, as: 'primary' | 'secondar
       await retireAppliedFilter(tx, row.setId);
       storeNewerPrimary(tx, undefined);
       storePromotion(tx, undefined);
-      await storeDisabled(tx);
+      storeRole(tx, DISABLED);
     });
     return accepted(WARNING.disable, partial ? PERFORMANCE_TEXT.disabledPartial : undefined);
   });

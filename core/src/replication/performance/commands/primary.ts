@@ -26,7 +26,6 @@ import { noteRevoked } from '../primary/revoked-ids.ts';
 import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
   ENROLMENT,
-  FEATURE,
   FORMER_SECONDARIES,
   openEpoch,
   type PrimaryRow,
@@ -44,13 +43,11 @@ export async function enablePrimary(
   roles: PerformanceRoleMachine,
   primaryClusterAddr: string,
 ): Promise<Response> {
-  const { env, barrier, versionGate } = roles.deps;
+  const { env, barrier } = roles.deps;
   await roles.command('enable-primary', async (change) => {
-    await barrier.read((tx) => versionGate.check(tx, FEATURE));
     const ids = { setId: uuid(env.entropy), memberId: uuid(env.entropy) };
     const row = await primaryRow(roles.deps, ids, primaryClusterAddr);
     await change('enabled as performance primary', async (tx) => {
-      await versionGate.use(tx, FEATURE);
       await barrier.writeSet(tx);
       await beginMigration(tx);
       openEpoch(tx, env, [], { memberId: row.memberId });

@@ -24,7 +24,6 @@ import type { PerformanceRoleMachine } from '../role-machine.ts';
 import {
   breakTimeline,
   ENROLMENT,
-  FEATURE,
   FORMER_SECONDARIES_PREFIX,
   type SecondaryRow,
   storeRole,
@@ -55,13 +54,11 @@ export async function enableSecondary(
   await roles.command('enable-secondary', async (change) => {
     if (deps.dr.mode() !== 'disabled') throw badRequest(PERFORMANCE_TEXT.drEnabled);
     const token = await requireActivationToken(deps, options, roles.signal());
-    await deps.barrier.read((tx) => deps.versionGate.check(tx, FEATURE));
     const activated = await resolveActivation(deps, ENROLMENT, { ...options, token });
     const member = { ...activated, memberId: uuid(deps.env.entropy) };
     const { rootKey, link } = await fetchRootKey(deps, member, roles.signal()).catch(refuseConnection);
     wipe(rootKey);
     await change('enabled as performance secondary', async (tx) => {
-      await deps.versionGate.use(tx, FEATURE);
       tx.delete(ENROLMENT.keyPairKey);
       storeRole(tx, { mode: 'bootstrapping', ...member, link });
     });

@@ -29,7 +29,6 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { prefixEnd } from '../../../storage/engine/engine.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { settleId } from './gap.ts';
-import { updatePauseFeature } from './paused-links.ts';
 
 type FilterDeps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config'>;
 
@@ -59,7 +58,6 @@ export async function changeFilter(
   await settleId(tx, id);
   if (filter === undefined) tx.delete(filterKey(id));
   else await reviseFilter(tx, filter);
-  await updatePauseFeature(deps, tx);
   return NO_CONTENT;
 }
 

@@ -103,11 +103,8 @@ test('a failover pauses the link to a secondary that was away, which keeps its d
   assert.deepEqual([await undecided(spare), await statusOf(spare, 'paused_secondaries')], [['b'], ['b']]);
   assert.match((await spare.read(`${DR}/reports/latest`)).text('data.next'), /secondary "b" is paused/);
   assert.match((await b.send('update', 'kv/x', { value: 'x' })).text('errors'), /has paused/);
-  const stopsOlderVersions = () => spare.vault.core.barrier.ledger.features().includes('local-paused-links');
-  assert.equal(stopsOlderVersions(), true);
 
   await regions.settle(spare.write(`${FILTER}/b`, deny('eu/')));
-  assert.equal(stopsOlderVersions(), false);
   await regions.inStep(spare, b);
   assert.deepEqual(
     [wasSent(`eu-${LATER}`), wasSent(`kv-${LATER}`), await undecided(spare)],

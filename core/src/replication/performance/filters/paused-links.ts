@@ -9,7 +9,6 @@
 import { addRevision, revisionFrom } from '../../../model/mounts/filter-revisions.ts';
 import { isOpen, openFilter, sameRule, undecidedFrom } from '../../../model/mounts/merged-filters.ts';
 import {
-  allFilters,
   filterKey,
   findFilter,
   type Pause,
@@ -17,9 +16,7 @@ import {
   storeFilter,
 } from '../../../model/mounts/paths-filter.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { type Feature, type Features, featureKey } from '../../../storage/ledger/features.ts';
 import type { Position, Reading } from '../../../storage/ledger/ledger.ts';
-import { storeFirstUse } from '../../link/first-use.ts';
 import { hashAt } from '../../sync/fork.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Follow, Hello } from '../protocol/frames.ts';
@@ -27,22 +24,14 @@ import { loadEpochs, SECONDARIES, type StoredEpoch } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { addMember, type FilterGap, isWitness, loadGap, memberOf, openGap, settleId } from './gap.ts';
 
-type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'config' | 'recordEvent'>;
-
-/** This feature is in use during a pause, which version 0.2.0 would ignore. */
-const FEATURE: Feature = 'local-paused-links';
+type Deps = Pick<PerformanceDeps, 'env' | 'barrier' | 'recordEvent'>;
 
 export async function isPaused(tx: ReadTx, id: string): Promise<boolean> {
   return (await findFilter(tx, id))?.undecided?.pause !== undefined;
 }
 
 /** Pauses the link to the secondary `id`. Refuses as `storeFilter` does. */
-export async function pauseLink(
-  { env, config, recordEvent }: Deps,
-  tx: Tx,
-  id: string,
-  given: Pause,
-): Promise<void> {
+export async function pauseLink({ env, recordEvent }: Deps, tx: Tx, id: string, given: Pause): Promise<void> {
   const stored = await findFilter(tx, id);
   const filter = stored ?? openFilter(id);
   // After a second loss, no WAL position can prove that the secondary has the latest filter.
@@ -50,7 +39,6 @@ export async function pauseLink(
   const undecided = { ...undecidedFrom(filter, env.clock.now()), pause };
   // A new revision of an allow list would remove the mounts whose creation was lost.
   await (stored ? storeFilter : reviseFilter)(tx, { ...filter, undecided });
-  await storeFirstUse({ env, config }, tx, FEATURE);
   if (pause.fork === undefined) await settleId(tx, id);
   tx.afterCommit(() => {
     const text = `${PERFORMANCE_TEXT.linkPaused(id)} ${PERFORMANCE_TEXT.decideFilter}`;
@@ -127,10 +115,7 @@ export async function reviewPause(deps: Deps, tx: Tx, hello: Hello, follow: Foll
  */
 export async function settleFormerId(tx: Tx, id: string, hello: Hello, follow: Follow): Promise<void> {
   const epochs = await loadEpochs(tx);
-  const hasReported =
-    hello.walEpoch.id === epochs.at(-1)?.from?.epoch.id &&
-    guardsFilters(hello.features) &&
-    !follow.mayLackFilter;
+  const hasReported = hello.walEpoch.id === epochs.at(-1)?.from?.epoch.id && !follow.mayLackFilter;
   const gap = await loadGap(tx);
   if (hasReported && gap?.cause === 'promotion' && isWitness(gap, hello.memberId)) await settleId(tx, id);
 }
@@ -141,7 +126,6 @@ export async function openLink(deps: Deps, hello: Hello, { position }: Follow): 
     if (await isPaused(tx, hello.secondaryId)) return false;
     await settleId(tx, hello.secondaryId);
     await addMember(tx, { memberId: hello.memberId, from: position?.hash });
-    await updatePauseFeature(deps, tx);
     return true;
   });
 }
@@ -154,18 +138,6 @@ export async function pauseWarnings(tx: ReadTx, id: string): Promise<readonly st
   if (gap.known.includes(id)) return [PERFORMANCE_TEXT.tokenMayPause(id)];
   // Another secondary may have reported its filter.
   return (await findFilter(tx, id)) === undefined ? [PERFORMANCE_TEXT.tokenAfterLoss(id)] : [];
-}
-
-/** Updates the feature flag: older versions may read the data exactly while no link is paused. */
-export async function updatePauseFeature(deps: Pick<Deps, 'env' | 'config'>, tx: Tx): Promise<void> {
-  if ((await allFilters(tx)).some(({ undecided }) => undecided?.pause))
-    await storeFirstUse(deps, tx, FEATURE);
-  else if ((await tx.get(featureKey(FEATURE))) !== undefined) tx.delete(featureKey(FEATURE));
-}
-
-/** Whether a cluster with these features reports filters and pauses links. */
-export function guardsFilters(features: Features): boolean {
-  return features.includes(FEATURE);
 }
 
 /** Whether the filter here, merged with the secondary's report, is the latest that was acknowledged for it. */

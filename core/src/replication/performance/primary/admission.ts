@@ -10,7 +10,7 @@ import { loadMigration } from '../../../model/mounts/layout.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { unsupportedInSet } from '../../../storage/ledger/features.ts';
 import { holdsPackageKey, holdsPin, isExpired } from '../../link/enroll/registry.ts';
-import { tooOldText } from '../../link/program.ts';
+import { isSupportedPeer, tooOldText, unsupportedPeerText } from '../../link/program.ts';
 import { rotationOf } from '../../link/rotation.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import type { Hello, Refuse } from '../protocol/frames.ts';
@@ -62,6 +62,7 @@ export function refusalOfHello(
   hello: Hello,
   elsewhere: Hello | undefined,
 ): Refuse | undefined {
+  if (!isSupportedPeer(hello.features)) return refuse(unsupportedPeerText('secondary', hello.software));
   const lacking = unsupportedInSet(deps.barrier.ledger.features(), hello.features);
   if (lacking.length > 0) return refuse(tooOldText('the secondary', lacking));
   if (deps.dr.service() !== 'serving') return { ...refuse(TEXT.outOfService), isFinal: false };

@@ -17,7 +17,6 @@ import { Refusal } from '../../../base/refusal.ts';
 import { isOpen } from '../../../model/mounts/merged-filters.ts';
 import { findFilter } from '../../../model/mounts/paths-filter.ts';
 import type { PerformanceDeps } from '../deps.ts';
-import { guardsFilters } from '../filters/paused-links.ts';
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import type { PerformancePrimaryRole } from './primary-role.ts';
@@ -46,11 +45,7 @@ export async function awaitFilterDurability(
   const hasStaged = (secondary: string) => (role.session(secondary)?.heartbeat?.stagedIndex ?? -1) >= index;
   const behind = () => {
     const pausesFrom = role.absences.recordedAt(id) ?? index;
-    const safe = dr
-      .secondaries()
-      .filter(
-        ({ durable, features }) => durable >= index || (guardsFilters(features) && durable >= pausesFrom),
-      );
+    const safe = dr.secondaries().filter(({ durable }) => durable >= Math.min(index, pausesFrom));
     return drSecondaries.filter(({ clusterId }) => !safe.some((one) => one.clusterId === clusterId));
   };
   const unconfirmed = () => [
@@ -59,8 +54,7 @@ export async function awaitFilterDurability(
       .filter((other) => other !== id && !hasApplied(other) && !hasStaged(other))
       .map((other) => `performance secondary "${other}"`),
   ];
-  const isSafe = () =>
-    (hasApplied(id) && guardsFilters(role.session(id)?.hello.features ?? [])) || unconfirmed().length === 0;
+  const isSafe = () => hasApplied(id) || unconfirmed().length === 0;
   await dr.until(isSafe, WAIT_MS_MAX);
   if (isSafe()) return [];
   const missing = unconfirmed().join(', ');

@@ -143,10 +143,10 @@ const WELCOME = frame(2, 'welcome', {
   rootKey: bytes,
   /** Whether the primary's recovery keys are strict, which means that they cannot decrypt the data. */
   strict: flag,
-  /** Whether the sender supports scan-request frames. Version 0.2.0 does not. */
+  /** Whether the sender supports scan-request frames. A secondary of 0.5.0 reads it. */
   scans: defaulted(flag, false),
   rootKeyIds: ROOT_KEY_IDS,
-  /** Whether the sender supports size-request frames. */
+  /** Whether the sender supports size-request frames, as every release from 0.5.0 on does. */
   measures: appended(flag, false),
   /** Whether the sender accepts the bulk lane. */
   interleaves: appended(flag, false),

@@ -28,9 +28,9 @@ import { noteStagedRows, requestPurge } from '../../sync/purge.ts';
 import type { ChangeRole, PerformanceDeps } from '../deps.ts';
 import {
   type BootstrapRow,
+  DISABLED,
   loadFormerFilter,
   storeAppliedFilter,
-  storeDisabled,
   storeProgress,
   storeRole,
 } from '../rows.ts';
@@ -128,7 +128,7 @@ export class PerformanceBootstrap extends Bootstrap {
     return this.#change(swap.reason, swap.claim, async () => {
       if (dr.mode() !== 'disabled') {
         this.logAbandoned(PERFORMANCE_TEXT.drEnabled);
-        return barrier.transact(storeDisabled);
+        return barrier.transact(async (tx) => storeRole(tx, DISABLED));
       }
       const becomeSecondary = async (tx: Tx) => {
         storeRole(tx, { ...this.#row, mode: 'secondary' });
@@ -141,7 +141,9 @@ export class PerformanceBootstrap extends Bootstrap {
   }
 
   protected override abandon(reason: string, isDue: () => boolean): Promise<void> {
-    return this.#change(reason, isDue, () => this.#deps.barrier.transact(storeDisabled));
+    return this.#change(reason, isDue, () =>
+      this.#deps.barrier.transact(async (tx) => storeRole(tx, DISABLED)),
+    );
   }
 
   protected override failed(error: unknown): void {

@@ -510,7 +510,7 @@ export class ChangeReceiver extends PerformanceReceiver {
   async #copyDifferences(offer: AnnouncedMounts, copy: DifferenceCopy): Promise<void> {
     const { applier } = this.#parts;
     if (++offer.rounds > SYNC_ROUNDS_MAX) throw new NotConverging();
-    if (offer.rounds === 1 && this.connected.welcome.measures) {
+    if (offer.rounds === 1) {
       const { fetched, replaced } = await copy.measure();
       const written = applier.isStaging ? 2 * fetched + (await applier.staged.bytes()) : fetched;
       // What it replaces goes into quarantine.

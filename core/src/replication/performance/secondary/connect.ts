@@ -12,7 +12,7 @@ import { loadPair } from '../../link/enroll/credentials.ts';
 import { expectFrame } from '../../link/frames/channel.ts';
 import { PERFORMANCE_ALPN } from '../../link/network.ts';
 import type { PrimaryLink } from '../../link/primary-link.ts';
-import { ABILITIES } from '../../link/program.ts';
+import { ABILITIES, unsupportedPeerText } from '../../link/program.ts';
 import { mayBecomeStrict } from '../../skeleton/own-seal.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { epochProofOf } from '../fencing/claim.ts';
@@ -110,8 +110,7 @@ export function connect(
     if (answer?.kind === 'refuse') throw new RefusedByPrimary(answer.reason, answer.isFinal);
     if (answer?.kind === 'epoch-report') throw new PrimaryStopped(answer, followed.epoch);
     const welcome = expectFrame(answer, 'welcome');
-    // A primary of version 0.2.0 does not read that part of the hello.
-    if (link.isRevoked) throw new RefusedByPrimary(PERFORMANCE_TEXT.unknownSecondary, true);
+    if (!welcome.measures) throw new RefusedByPrimary(unsupportedPeerText('primary', welcome.software), true);
     if (isFormerPrimary(welcome, followed)) throw new RefusedByPrimary(PERFORMANCE_TEXT.staleEpoch, false);
     // `fetchRootKey` has its own refusal, which is final.
     if (welcome.strict && !options.wantsRootKey && !(await mayTakeStrictShares(deps)))

@@ -113,7 +113,7 @@ export abstract class PerformanceReceiver implements Receiver {
     const { deps, session, secondaryId } = this.#contact;
     session.heartbeat(async () => {
       await this.members.offer([ownMember(deps, secondaryId)], (frame) => session.send(frame));
-      const readersLack = await deps.versionGate.readersLack();
+      const readersLack = deps.versionGate.readersLack();
       const released = await releasedMounts(deps);
       const { roundTripMs = 0, clockSkewMs = 0 } = this.#heartbeat ?? {};
       const sent = Math.floor(deps.env.clock.monotonic());

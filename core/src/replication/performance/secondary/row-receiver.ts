@@ -132,9 +132,8 @@ export class RowReceiver extends PerformanceReceiver {
   }
 
   async #copy(signal: Signal): Promise<void> {
-    const { scans, measures } = this.connected.welcome;
     const disks = { ledger: this.#ledger, raft: this.#contact.deps.raft };
-    const source = { ...this.newSource(), scans, measures, disks };
+    const source = { ...this.newSource(), disks };
     this.sync = source.progress;
     await copyByRows(this.#contact.deps.env, source, this.#ledger, ['shared'], signal);
   }

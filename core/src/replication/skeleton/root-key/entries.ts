@@ -7,7 +7,7 @@ import type { EncodedRecord } from '../../../storage/ledger/ledger.ts';
 import { writesKey } from '../../../storage/ledger/wal/record.ts';
 import { ROOT_KEY_IDS_MAX } from './frames.ts';
 
-/** A secondary writes these entries in one commit. With only some of them, no key would unseal it. */
+/** A secondary writes these entries in one commit. With only some of them, no key would unseal it. Only 0.5.0 stores the last. */
 export const KEY_ENTRIES: readonly string[] = [...ROOT_KEY_ENTRIES, featureKey('root-key-rotation')];
 
 const ROOT_KEYS_NAME = utf8(ROOT_KEYS_KEY);

@@ -161,7 +161,6 @@ test('logins at a local mount join and leave external groups, also concurrent fi
     );
     const at = `identity/group-alias/id/${(await write(site, 'identity/group-alias', alias)).text('data.id')}`;
     assert.equal((await site.read(at)).at('data.local'), true);
-    assert.ok(site.vault.core.barrier.ledger.features().includes('group-aliases-local'));
     const groups = ['staff', 'private-club'];
     const jwt = await key.sign(claimsAt(env.clock.now(), { sub: 'private-name', groups }));
     const logins = await regions.settle(

@@ -4,12 +4,9 @@
  */
 
 import { type EndedItem, endedItem } from '../../../model/logical/ended.ts';
-import { MARKS_FEATURE, putEnded } from '../../../model/logical/ended-marks.ts';
+import { putEnded } from '../../../model/logical/ended-marks.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { mayHaveStrandedSets } from '../../../replication/lost-items.ts';
-import { lastPromotion, strandedKept } from '../../../replication/operations/facts/former-primary.ts';
-import { loadPromotion } from '../../../replication/performance/fencing/promotion.ts';
-import { listStranded } from '../../../replication/skeleton/stranded/set.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import type { Core, SystemContext } from '../core.ts';
@@ -23,11 +20,7 @@ const BACKUP_CONFIG = /^sys\/(?:replication\/dr\/backup|storage\/raft\/snapshot-
 export async function markEnded(core: Core, outerTx: Tx, item: EndedItem): Promise<void> {
   const tx = inNamespace(outerTx, undefined);
   if (!(await mayHaveStrandedSets({ tx, epochs: core.epochs }))) return;
-  const { ledger } = core.barrier;
-  await putEnded(tx, core.env, item, ledger.head());
-  if (ledger.features().includes(MARKS_FEATURE)) return;
-  // Enabling the storage feature prevents a downgrade, so a deletion does that only while stranded writes are known to exist.
-  if (await knowsStrandedWrites(tx)) await core.replication.versionGate.useIfSupported(tx, MARKS_FEATURE);
+  await putEnded(tx, core.env, item, core.barrier.ledger.head());
 }
 
 /**
@@ -43,11 +36,4 @@ export async function markDeleted(
   const mark = (one: Tx) => markEnded(core, one, endedItem({ ...mount, namespace: one.namespace }, below));
   if (tx !== undefined) await mark(tx);
   else if (BACKUP_CONFIG.test(path) && !core.barrier.ledger.frozen()) await core.store.transact(mark);
-}
-
-async function knowsStrandedWrites(tx: Tx): Promise<boolean> {
-  const [ofDr, ofPerformance] = [await lastPromotion(tx), await loadPromotion(tx)];
-  if ((ofDr && strandedKept(ofDr)) || (ofPerformance?.hasRejoined && ofPerformance.loss.kind !== 'nothing'))
-    return true;
-  return (await listStranded(tx)).length > 0;
 }

@@ -32,7 +32,6 @@ import { isScan } from '../../../model/logical/request.ts';
 import { withoutSnapshot } from '../../../model/logical/snapshot-use.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { mountPrefix, mountRequestPath, publicType } from '../../../model/mounts/mount.ts';
-import { setsGatedField, useMountFeature } from '../../../model/mounts/restrictions.ts';
 import { createToken } from '../../../model/tokens/create.ts';
 import { countCreation } from '../../../model/tokens/creation-metric.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
@@ -304,7 +303,6 @@ async function prepareExternalCall(pass: Pass): Promise<void> {
 async function handle(pass: Pass): Promise<void> {
   const handler = handlerOf(pass);
   const context = contextOf(pass);
-  if (setsGatedField(pass.target.route.endpoint, context)) await useMountFeature(context);
   pass.response = await (pass.target.declaration.stream === undefined
     ? handler(context, pass.callResult)
     : handleStream(pass, tokenDeps(pass.core), (request) =>

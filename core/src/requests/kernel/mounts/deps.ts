@@ -45,7 +45,6 @@ export function mountDeps(core: Core): MountDeps {
         force: false,
         owner: mountOwner(mount),
         releases: secretsOutliveMove(core, moved),
-        useFeature: (feature) => core.replication.versionGate.use(tx, feature),
       });
     },
     isStaged: (uuid) => core.memory.of(STAGED).has(uuid),

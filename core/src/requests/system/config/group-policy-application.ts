@@ -12,9 +12,8 @@ export const groupPolicyApplicationRoute = systemRoute(sysConfigGroupPolicyAppli
   read: async ({ tx }) => ({
     data: { group_policy_application_mode: (await isAnyMode(tx)) ? 'any' : DEFAULT },
   }),
-  async update({ tx, useFeature, fields: { group_policy_application_mode: mode } }) {
+  async update({ tx, fields: { group_policy_application_mode: mode } }) {
     if (mode === 'any') {
-      await useFeature('group-policy-any');
       putJson(tx, ANY_MODE_KEY, true);
     } else if (mode === DEFAULT) {
       tx.delete(ANY_MODE_KEY);

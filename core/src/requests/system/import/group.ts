@@ -49,7 +49,6 @@ export const groupRoute = withSubject(
       const aliases =
         type === 'external' && fields.alias?.['id'] !== undefined ? [aliasOf(fields.alias)] : [];
       const [alias] = await withLocalFlags(tx, aliases);
-      if (alias?.local) await useFeature('group-aliases-local');
       const group: Group = {
         ...identity,
         type,

@@ -16,8 +16,8 @@ import { fieldsOf, mountViewAt, objectOf, timeOf } from './given.ts';
 
 export const secretRoute = withSubject(
   systemRoute(sysImportSecret, {
-    async update({ tx, env, useFeature, fields: { mount, path, metadata, documents = {} } }) {
-      const storage = { ...(await mountViewAt(tx, mount, 'kv-v2')), env, useFeature };
+    async update({ tx, env, fields: { mount, path, metadata, documents = {} } }) {
+      const storage = { ...(await mountViewAt(tx, mount, 'kv-v2')), env };
       const history = await historyOf(metadata, paceOf(env));
       await importSecret(storage, path, history, await loadHistoryToChange(storage, path), async (number) => {
         const document = documents[number];

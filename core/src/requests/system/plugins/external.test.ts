@@ -52,7 +52,10 @@ test('a registration learns type and version, starts the feature, and never show
     'database sql  not-installed',
     'secret x  idle',
   ]);
-  assert.deepEqual([plugins.running.size, site.vault.core.barrier.ledger.features()], [0, ['plugins']]);
+  assert.deepEqual(
+    [plugins.running.size, site.vault.core.barrier.ledger.features().includes('plugins')],
+    [0, true],
+  );
 });
 
 test('a wrong registration stores nothing', async () => {

@@ -9,8 +9,8 @@ import { DR, type Site, Sites } from '../../../testing/sites.ts';
 const P = 'sys/policies/acl/p';
 const rule = (path: string, capability: string, more = '') =>
   `path "${path}" { capabilities = ["${capability}"] ${more} }\n`;
-const features = async (site: Site) =>
-  Object.keys(Object((await site.read('sys/features')).at('data.in_use')));
+const mayExpire = async (site: Site) =>
+  (await site.read('sys/features')).at('data.in_use.policy-expiry') !== undefined;
 
 /** Gives the capabilities of a token with the policies p and q. With `metadata`, it has an entity. */
 async function holder(site: Site, metadata?: Json) {
@@ -30,10 +30,10 @@ test('rules and policies expire for cached rights, without a write', async () =>
   const { a, clock } = await Sites.pair();
   const holders = [await holder(a), await holder(a, {})];
   await a.write('sys/policy/q', { policy: rule('x/*', 'list') });
-  assert.deepEqual(await features(a), []);
+  assert.equal(await mayExpire(a), false);
   const soon = `expiration = "${rfc3339(clock.now() + 5000)}"`;
   await a.write(P, { policy: rule('x/a', 'deny', soon) + rule('x/b', 'read'), ttl: 10 });
-  assert.deepEqual(await features(a), ['policy-expiry', 'policy-settings']);
+  assert.equal(await mayExpire(a), true);
   for (const expected of ['deny read', 'list read', 'list list']) {
     for (const may of holders) assert.equal(await may('x/a', 'x/b'), expected);
     await clock.advance(5000);
@@ -89,7 +89,7 @@ test('zero values set no expiration', async () => {
     { ttl: '0s', expiration: 0 },
   ])
     assert.equal((await a.write(P, { policy: '#', cas_required: false, ...zero })).status, 204);
-  assert.deepEqual(await features(a), []);
+  assert.equal(await mayExpire(a), false);
   for (const one of [
     { ttl: 9, expiration: ZERO_TIME },
     { ttl: 0, expiration: '2999-01-01T00:00:00Z' },
@@ -139,7 +139,7 @@ test('a lost expiration is put back with its feature, and an equal rewrite is no
   const set = `${DR}/put-back/${(await b.read(`${DR}/put-back`)).text('data.sets.0.id')}`;
   assert.deepEqual((await b.write(set, { all: true })).rows('data.results', 'result'), ['put-back', 'same']);
   assert.ok((await b.read(P)).at('data.expiration'));
-  assert.deepEqual(await features(b), ['policy-expiry']);
+  assert.equal(await mayExpire(b), true);
 });
 
 test('a recovery brings the settings back under a new version, and ignores a repeated write', async () => {

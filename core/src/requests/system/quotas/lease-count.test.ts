@@ -32,9 +32,9 @@ test('existing leases count, and one that ends frees quota', async () => {
   const { sites, site, clock } = await alone();
   const first = await token(site);
   await token(site, { ttl: '5s' });
-  assert.deepEqual(site.vault.core.barrier.ledger.features(), []);
+  assert.ok(!site.vault.core.barrier.ledger.features().includes('lease-count-quotas'));
   await site.write(`${QUOTA}/all`, { max_leases: 3 });
-  assert.deepEqual(site.vault.core.barrier.ledger.features(), ['lease-count-quotas']);
+  assert.ok(site.vault.core.barrier.ledger.features().includes('lease-count-quotas'));
   assert.deepEqual((await site.read(`${QUOTA}/all`)).at('data'), {
     ...{ counter: 2, inheritable: true, max_leases: 3 },
     ...{ name: 'all', path: '', role: '', type: 'lease-count' },

@@ -338,7 +338,6 @@ async function planGroup(
     rejoinedGroups:
       gainsMember('memberEntityIds') || gainsMember('memberGroupIds') ? [past.id, ...joined] : joined,
     async apply() {
-      if (alias?.local) await replication.versionGate.use(tx, 'group-aliases-local');
       await saveGroup(tx, group, here, pace, {
         useFeature: (feature) => replication.versionGate.use(tx, feature),
       });

@@ -17,10 +17,10 @@ import type {
 } from '../../../model/logical/recovery.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { type MountEntry, mountRequestPath, pathInNamespace } from '../../../model/mounts/mount.ts';
-import { featuresInSnapshot } from '../../../model/mounts/restrictions.ts';
 import { backendOf, mountAt } from '../../../model/mounts/table.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
+import { featureKey } from '../../../storage/ledger/features.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { policyPathOf } from '../capabilities-on.ts';
@@ -147,17 +147,14 @@ export async function recoveryContextFor(
   };
 }
 
-/**
- * Enables the storage features that the recovered data needs. After a restore or a failover, a snapshot can use a feature that
- * this cluster does not.
- */
+/** Sets the flag `plugins` if the recovered data may need it. After a restore or a failover, only the snapshot may have it. */
 export async function enableSnapshotFeatures(
   { core, past }: Comparison,
   tx: Tx,
   mount: MountEntry,
 ): Promise<void> {
-  for (const feature of await featuresInSnapshot(past, mount))
-    await core.replication.versionGate.use(tx, feature);
+  if (mount.plugin || (mount.type === 'database' && (await past.get(featureKey('plugins')))))
+    await core.replication.versionGate.use(tx, 'plugins');
 }
 
 export function notInSnapshot(): Refusal {

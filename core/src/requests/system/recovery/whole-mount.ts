@@ -399,7 +399,6 @@ async function recoverMount(
     fill,
     async mount(tx) {
       await checkRecoverable(run, tx, prepared);
-      if (mounts.now.closed) await run.core.replication.versionGate.use(tx, 'closed-items');
       await enableSnapshotFeatures(run, tx, mounts.past);
       await storeMount(tx, mounts.now, tableWriteOptions(mountDeps(run.core)));
       if (original === undefined) await recordReturn(run, tx, mounts, later);

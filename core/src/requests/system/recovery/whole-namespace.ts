@@ -49,17 +49,8 @@ import { type StagedWrite, stage } from './staged.ts';
 import { confirmPermits, type Outcome, type RecoveryRun, type Task } from './task.ts';
 import { mountTask } from './whole-mount.ts';
 
-/**
- * The storage features that a namespace's identity data and policies may need. A restore may have ended their use on this
- * cluster.
- */
-const FEATURES_OF_DATA: readonly Feature[] = [
-  'login-mfa',
-  'group-aliases-local',
-  'large-groups',
-  'policy-expiry',
-  'policy-settings',
-];
+/** The flags that a namespace's groups and policies may need. A restore may have ended their use on this cluster. */
+const FEATURES_OF_DATA: readonly Feature[] = ['large-groups', 'policy-expiry'];
 
 const NEW_ID =
   'It has a new ID, and new keys for identity tokens. Groups of other namespaces no longer have its entities and groups as members.';

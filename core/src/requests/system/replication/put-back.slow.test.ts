@@ -191,7 +191,7 @@ test('new mounts, entities and groups come back whole, and the response says why
   assert.deepEqual((await b.read(set)).rows('data.left', 'kind'), ['token']);
 });
 
-test('a restriction that is put back starts its feature, and merged metadata gets a new version', async () => {
+test('a restriction is put back, and merged metadata gets a new version', async () => {
   const { b, putBack, listedCas } = await failover({
     async lost(a) {
       await a.write('kv/metadata/guarded', { metadata_cas_required: true });
@@ -204,8 +204,7 @@ test('a restriction that is put back starts its feature, and merged metadata get
   });
   await putBack({ all: true });
   await putBack({ all: true, cas: await listedCas() });
-  const { at } = await b.read('sys/features');
-  assert.ok(at('data.in_use.metadata-cas') && at('data.in_use.ip-bound-tokens'));
+  assert.equal((await b.read('auth/apps/role/bound')).at('data.token_strictly_bind_ip'), true);
   assert.partialDeepStrictEqual((await b.read('kv/metadata/guarded')).at('data'), {
     metadata_cas_required: true,
     current_metadata_version: 2,

@@ -3,8 +3,6 @@
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { test } from 'node:test';
-import { utf8 } from '../../../../base/bytes.ts';
-import { featureOfEntry } from '../../../../model/mounts/restrictions.ts';
 import { leaseKey } from '../../../../model/tokens/keys.ts';
 import { CONNECTION } from '../../../../testing/backends/database.ts';
 import { EXTERNAL_CONNECTION, pluginWorld } from '../../../../testing/backends/database-plugin.ts';
@@ -143,9 +141,4 @@ test('a mount in a namespace uses the catalog of the root', async () => {
   await must('update', 'team/db/roles/reader', { db_name: 'shop' });
   await must('read', 'team/db/creds/reader');
   assert.ok(server.users.has('V_1'));
-});
-
-test('a connection that is put back passes the version gate', () => {
-  const stored = utf8(JSON.stringify({ shownDetails: {}, external: { version: '', secrets: {} } }));
-  assert.equal(featureOfEntry('local/logical/id/config/shop', stored), 'plugins');
 });

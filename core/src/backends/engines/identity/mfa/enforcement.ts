@@ -78,7 +78,7 @@ export const mfaEnforcementRoute = withSubject(enforcementRoute, async (call: Ca
 
 /** Creates or updates an enforcement. An imported one keeps its ID, and may refer to items that do not exist here yet. */
 export async function writeEnforcement(call: Call, importedId?: string): Promise<Response> {
-  const { tx, env, request, fields, useFeature } = call;
+  const { tx, env, request, fields } = call;
   const { name } = fields;
   if (!fields.mfa_method_ids?.length) throw badRequest('missing method ids');
   if (LISTS.slice(1).every(([, field]) => fields[field] === undefined)) throw badRequest(NO_TARGET);
@@ -98,7 +98,6 @@ export async function writeEnforcement(call: Call, importedId?: string): Promise
     else if (!isTrusted) await checkItems(call, list, enforcement[property]);
     enforcement = { ...enforcement, [property]: [...new Set(fields[field] ?? enforcement[property])] };
   }
-  await useFeature('login-mfa');
   await putEnforcement(tx, enforcement);
   return NO_CONTENT;
 }

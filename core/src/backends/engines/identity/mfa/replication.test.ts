@@ -1,13 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  constraintNames,
-  ENFORCEMENT,
-  hasToken,
-  mfaWorld,
-  requestIdOf,
-  TOTP,
-} from '../../../../testing/backends/mfa.ts';
+import { constraintNames, hasToken, mfaWorld, requestIdOf, TOTP } from '../../../../testing/backends/mfa.ts';
 import { overwrite, waitingRestrictions } from '../../../../testing/put-back.ts';
 import { Regions } from '../../../../testing/regions.ts';
 import { PERFORMANCE, Sites } from '../../../../testing/sites.ts';
@@ -25,17 +18,6 @@ test('a promoted secondary completes a pending login, and knows the used passcod
   assert.equal((await validate(pending, { phone: [used] }, b)).status, 403);
   assert.ok(hasToken(await validate(pending, { phone: [code(ann.url, 1)] }, b)));
   assert.equal((await logIn('bob', `phone:${code(bob.url)}`, b)).status, 403);
-});
-
-test('a secondary whose version is unknown holds the first enforcement back', async () => {
-  const { sites, a, b } = await Sites.pair();
-  const { method } = await mfaWorld(sites, a);
-  await sites.part(a, b);
-  await a.restart();
-  await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
-  const body = { mfa_method_ids: method, auth_method_types: 'approle' };
-  const answer = await sites.settle(a.send('update', `${ENFORCEMENT}/all`, body));
-  assert.match(answer.text('errors'), /cannot use the feature login-mfa yet/);
 });
 
 test('a lost enforcement and a used passcode are applied at the rejoin, and a membership and a self-enrollment are put back', async () => {
@@ -82,7 +64,6 @@ test('a lost first enforcement is applied again, and starts the feature', async 
   await sites.rejoin(b, a);
   await sites.env.clock.advance(1000);
   assert.deepEqual(constraintNames(await logIn('ann', undefined, b)), ['all']);
-  assert.deepEqual(b.vault.core.barrier.ledger.features(), ['login-mfa']);
 });
 
 test('a performance secondary enforces MFA on its own and on forwarded logins, and enrolls through the primary', async () => {

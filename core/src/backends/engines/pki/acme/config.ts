@@ -16,15 +16,10 @@ import { problem } from './problem.ts';
 
 const RANGE_FIELDS = ['challenge_permitted_ip_ranges', 'challenge_excluded_ip_ranges'] as const;
 
-export const acmeConfig = configAt(
-  'config/acme',
-  ACME_SETTINGS,
-  {
-    allowed_roles: ['*'],
-    allowed_issuers: ['*'],
-  },
-  (config) => RANGE_FIELDS.some((name) => config[name].length > 0),
-);
+export const acmeConfig = configAt('config/acme', ACME_SETTINGS, {
+  allowed_roles: ['*'],
+  allowed_issuers: ['*'],
+});
 
 export const acmeConfigRoutes: readonly Route[] = routes(pkiConfigAcme, () => ({
   read: acmeConfig.read,

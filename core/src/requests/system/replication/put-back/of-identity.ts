@@ -354,7 +354,6 @@ async function planGroup(
     name: (lost ?? here)?.name,
     deletedAt: [`group/name/${lost?.name}`, ...(lost?.alias ? [`group-alias/id/${lost.alias.id}`] : [])],
     async apply() {
-      if (lost?.alias?.local) await useFeature('group-aliases-local');
       await (lost ? saveGroup(tx, lost, here, pace, { useFeature }) : here && deleteGroup(tx, here, pace));
     },
   };

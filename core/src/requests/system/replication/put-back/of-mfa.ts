@@ -27,10 +27,9 @@ import {
   REVOKES,
 } from '../../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
-import type { Core } from '../../../kernel/core.ts';
 
-export function mfaRules(core: Core): readonly LostRule[] {
-  return [METHOD, enforcements(core), SECRET, USE];
+export function mfaRules(): readonly LostRule[] {
+  return [METHOD, enforcements(), SECRET, USE];
 }
 
 const METHOD: PutBack = {
@@ -54,7 +53,7 @@ const METHOD: PutBack = {
  * The rule for login enforcements. It also puts back the lost methods that an enforcement uses, without which nobody could
  * satisfy it.
  */
-function enforcements({ replication }: Core): PutBack {
+function enforcements(): PutBack {
   return {
     ...namedRows('mfa-enforcement', ENFORCEMENTS, 'mfa/login-enforcement/'),
     needs: [METHODS],
@@ -72,7 +71,6 @@ function enforcements({ replication }: Core): PutBack {
             if (method === undefined) throw badRequest(`this cluster has deleted its MFA method ${id}`);
             await saveMethod(tx, parseJsonEntry<MfaMethod>(method));
           }
-          await replication.versionGate.use(tx, 'login-mfa');
           await putEnforcement(tx, lost);
         },
       };

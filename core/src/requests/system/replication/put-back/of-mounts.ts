@@ -225,7 +225,6 @@ export function newMountPutBack(
           if (obstacle !== undefined) throw badRequest(obstacle);
           await mustHaveNamespace(tx, mount);
           const pace = paceOf(env);
-          if (mount.closed) await replication.versionGate.use(tx, 'closed-items');
           if (mount.plugin) await replication.versionGate.use(tx, 'plugins');
           await storeMount(tx, mount, { pace });
           const localPaths = backendAt(backends, mount)?.keys.localPaths;

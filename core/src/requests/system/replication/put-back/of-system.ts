@@ -60,28 +60,12 @@ export function systemRules(core: Core): readonly LostRule[] {
     settingRow(CORS_KEY, 'config/cors', async ({ tx }) =>
       (await tx.get(CORS_KEY)) === undefined ? [] : [{}],
     ),
-    groupPolicyMode(core),
+    settingRow(ANY_MODE_KEY, 'config/group-policy-application', ifPresent),
     settingRow(ROTATION_CONFIG, 'rotate/config', unlessDeleted),
     backupSchedules(core),
     REKEY,
     revokedSecondaries(core),
   ];
-}
-
-function groupPolicyMode({ replication }: Core): PutBack {
-  return {
-    ...settingRow(ANY_MODE_KEY, 'config/group-policy-application', ifPresent),
-    async plan(at, rows) {
-      const copy = await copyRows(at, rows);
-      return {
-        ...copy,
-        async apply() {
-          if (copy.action === 'write') await replication.versionGate.use(at.tx, 'group-policy-any');
-          await copy.apply();
-        },
-      };
-    },
-  };
 }
 
 function auditDevices({ audit }: Core): Collection<AuditEntry> {

@@ -5,6 +5,7 @@
  */
 
 import { type Bytes, sameValue, toHex, utf8 } from '../../../../base/bytes.ts';
+import { fieldOf } from '../../../../base/parsed.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { endedItem, type Fork } from '../../../../model/logical/ended.ts';
 import { wasEnded } from '../../../../model/logical/ended-marks.ts';
@@ -17,8 +18,8 @@ import type {
   Restriction,
 } from '../../../../model/logical/lost-writes.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
-import { featureOfEntry } from '../../../../model/mounts/restrictions.ts';
 import { findMountInCluster, mountByUuid } from '../../../../model/mounts/table.ts';
+import { documentIn } from '../../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
@@ -120,14 +121,7 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
   const plan = at && (await how.plan(at, rows));
   if (at === undefined || plan === undefined) return undefined;
   const isTouched = item === undefined ? !at.untouched : item.was !== (await digestHere(core, tx, item));
-  const gated = (apply: PutBackPlan['apply']) => async () => {
-    for (const { key, value } of changes) {
-      const feature = featureOfEntry(keyOfOwner(owner, key), value);
-      if (feature !== undefined) await core.replication.versionGate.use(tx, feature);
-    }
-    await apply();
-  };
-  const noted = (narrow: () => Promise<void>) => async () => {
+  const noted = (narrow: PutBackPlan['apply']) => async () => {
     await narrow();
     if (at.untouched && item === undefined)
       tx.put(markInSet + NARROWED, await digestOfRows(core, at.tx, write));
@@ -140,7 +134,7 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
   const mayHolderGain = (name: string, after: string) => write.holders.mayGain(at.tx, name, after);
   const restrictions = async () =>
     ((await how.restrictions?.({ ...at, isDisplaced: displaced, mayHolderGain }, rows, plan)) ?? []).map(
-      (one) => (typeof one.narrow === 'function' ? { ...one, narrow: noted(gated(one.narrow)) } : one),
+      (one) => (typeof one.narrow === 'function' ? { ...one, narrow: noted(one.narrow) } : one),
     );
   const { mount = at.mount } = plan;
   if (plan.state === 'same') return { ...plan, mount, isTouched, restrictions };
@@ -157,7 +151,8 @@ export async function planOf(core: Core, tx: Tx, write: LostWrite): Promise<Writ
     ...(deletion && { danger: deletion }),
     ...(isCollateral && { danger: OF_DISABLED }),
     async apply() {
-      await (mark === markInSet ? gated(plan.apply) : noted(gated(plan.apply)))();
+      if (storesPluginConnection(write)) await core.replication.versionGate.use(tx, 'plugins');
+      await (mark === markInSet ? plan.apply() : noted(plan.apply)());
       if (owner.isLost && (await mountByUuid(tx, owner.mount, owner.mount.uuid)) === undefined)
         throw badRequest(
           `this cluster lacks its ${isBuiltin(owner.mount) ? 'namespace' : 'mount'}: put back ${pathToPutBack(owner.mount)} first`,
@@ -251,4 +246,11 @@ async function withoutOwnNarrowing(
 async function digestOfRows({ env }: Core, tx: Tx, { owner, changes }: LostWrite): Promise<Bytes> {
   const values = await Promise.all(changes.map(({ key }) => tx.get(keyOfOwner(owner, key))));
   return env.crypto.sha256(utf8(values.map((value) => value && toHex(env.crypto.sha256(value))).join()));
+}
+
+function storesPluginConnection({ owner, changes }: LostWrite): boolean {
+  return (
+    owner.mount.type === 'database' &&
+    changes.some(({ value }) => value && fieldOf(documentIn(value), 'external'))
+  );
 }

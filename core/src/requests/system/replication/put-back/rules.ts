@@ -45,7 +45,7 @@ export class PutBackRules {
   constructor(core: Core) {
     this.#kernel = [
       ...MEMBER_RULES,
-      ...mfaRules(core),
+      ...mfaRules(),
       ...namespaceRules(core),
       ...mountRules(core),
       ...systemRules(core),

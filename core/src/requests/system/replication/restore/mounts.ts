@@ -234,7 +234,6 @@ async function keepMount(restoring: Restoring, mount: MountEntry, keys: readonly
     );
     // A recovery may have been filling it at the restore point.
     cancelDeletion(tx, mount);
-    if (mount.closed) await staged.replication.versionGate.use(tx, 'closed-items');
     await storeMount(tx, mount, tableWriteOptions(mountDeps(staged)));
   });
   const from = await viewFor(core, live, mount);

@@ -1,10 +1,8 @@
 /** The context in which a restore in place carries parts of the live data over into the restored data. */
 
 import type { Pace } from '../../../../base/pace.ts';
-import { featureOfEntry } from '../../../../model/mounts/restrictions.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
-import type { Feature } from '../../../../storage/ledger/features.ts';
 import type { Core } from '../../../kernel/core.ts';
 import type { LaterWrites } from '../../recovery/later-writes.ts';
 
@@ -43,14 +41,12 @@ export async function writeEach<T>(
   for (let next = 0; next < items.length;) {
     next += await staged.store.transact(async (tx) => {
       let [done, writes, bytes] = [0, 0, 0];
-      const features = new Set<Feature | undefined>();
       const counted: Tx = {
         ...viewOf(tx, ''),
         put(key, value, form) {
           writes += 1;
           bytes += value.length;
           tx.put(key, value, form);
-          features.add(featureOfEntry(key, value));
         },
         delete(key) {
           writes += 1;
@@ -63,7 +59,6 @@ export async function writeEach<T>(
         if (writes >= WRITES_MAX || bytes >= BYTES_MAX) break;
         await pace();
       }
-      for (const feature of features) if (feature) await staged.replication.versionGate.use(tx, feature);
       return done;
     });
   }
