@@ -40,7 +40,6 @@ export const mounts = measurement({
     await contest(run, { name: 'KV read', rounds, ours, other, target: atLeast(SAME, 'ratio') });
     const listS = await secondsOf(() => many.client.call('GET', 'sys/mounts'));
     run.report({ name: 'list of all mounts', unit: 's', samples: [listS] });
-    // A primary writes whole lists for as long as version 0.1.0 could read them.
     const primary = await Server.withSecrets(run, 1);
     await enablePrimary(primary);
     run.say('making the mounts on a DR primary');

@@ -4,8 +4,6 @@
  */
 
 import type { Outside } from '../base/outside.ts';
-import { paceOf } from '../base/pace.ts';
-import { listTablesThatFit } from '../model/mounts/stored-table.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
 import { type ActiveScope, enterActive } from '../requests/kernel/active-scope.ts';
 import { ExternalCallTracker } from '../requests/kernel/bulkheads/outside-calls.ts';
@@ -95,16 +93,12 @@ async function upgradeStoredData(core: Core): Promise<void> {
   const { env, store } = core;
   try {
     await store.transact((tx) => recordVersion(tx, core));
-    if (core.replication.drMode() === 'primary' && core.replication.performance.mode() === 'disabled')
-      await listTablesThatFit(store, paceOf(env));
   } catch (error) {
-    // Reads need neither update, and must keep working on a full disk.
+    // Reads do not need the update, and must keep working on a full disk.
     if (!(error instanceof NoFreeSpace)) throw error;
-    env.log
-      .named('core')
-      .write('warn', 'failed to update the version history and mount tables; retrying at the next unseal', {
-        reason: error.message,
-      });
+    env.log.named('core').write('warn', 'failed to update the version history; retrying at the next unseal', {
+      reason: error.message,
+    });
   }
 }
 

@@ -7,6 +7,8 @@ import { candidate } from '../cluster/testing/memory-raft.ts';
 import type { Json } from '../model/logical/request.ts';
 import { messagesIn } from '../storage/archive/message.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
+import { NoFreeSpace } from '../storage/engine/engine.ts';
+import { MemoryDisk } from '../storage/engine/memory.ts';
 import {
   BASELINE,
   FEATURES,
@@ -20,8 +22,10 @@ import { errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
+import { stage } from '../testing/stage.ts';
 import { ABILITIES } from './link/program.ts';
 import { CODEC, type Frame } from './performance/protocol/frames.ts';
+import { engineWithCommit } from './testing/engine-with-commit.ts';
 import { inPlaceOf } from './testing/false-primary.ts';
 import { MemoryNetwork } from './testing/memory-network.ts';
 import { pairInSync } from './testing/pair.ts';
@@ -52,7 +56,7 @@ function blockersOf({ vault: { core } }: Pick<Site, 'vault'>, feature = GATED): 
   return core.store.read((tx) => core.replication.versionGate.blockers(tx, feature));
 }
 
-function featuresOf({ vault }: Site): Features {
+function featuresOf({ vault }: Pick<Site, 'vault'>): Features {
   return vault.core.barrier.ledger.features();
 }
 
@@ -83,6 +87,21 @@ test('new data is marked, also on a secondary and in a snapshot, and earlier dat
   await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
   await sites.inSync(a, b);
   assert.deepEqual([featuresOf(a), featuresOf(b)], [MARKS, MARKS]);
+});
+
+test('a node serves although its disk has no room for the marks', async () => {
+  let isFull = false;
+  const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
+    isFull && writes.some(({ key }) => key.endsWith(LOCAL_MARK))
+      ? Promise.reject(new NoFreeSpace('full'))
+      : commit(writes, fence),
+  );
+  const { vault, call } = await stage({ engine });
+  await vault.core.store.transact(async (tx) => tx.delete(featureKey(LOCAL_MARK)));
+  isFull = true;
+  await call('update', `${DR}/primary/disable`);
+  assert.deepEqual([vault.core.nodeState(), featuresOf({ vault })], ['active', [SHARED_MARK]]);
+  await vault.close();
 });
 
 test('a performance secondary marks its own data, and leaves the shared data to its primary', async () => {
@@ -243,12 +262,13 @@ test('a Raft member blocks the first use only while it sends no heartbeat', asyn
 test('a node that lacks a feature in use cannot join a Raft cluster', async () => {
   const raft = new RaftNodes();
   const a = await raft.startLone('a');
+  await raft.startJoined('c', a);
   const features = [...FEATURES.filter((name) => name !== SHARED_MARK), COMMIT_LOG_FEATURE];
   raft.intercept = (request, send) =>
     send(request.path.endsWith('/answer') ? { ...request, body: { ...request.body, features } } : request);
   const b = await raft.start('b');
   await raft.join(b, a);
   assert.match(errorsOf(await raft.submitKeys(b)), /the version of node "b" lacks \(policy-settings\)/);
-  assert.deepEqual(raft.machine('a').member?.raft.ids(), ['a']);
+  assert.deepEqual(raft.machine('a').member?.raft.ids(), ['a', 'c']);
   await raft.close();
 });

@@ -5,12 +5,13 @@
  * with it: nothing, its `mount`, or the `logins` of its namespace. With `promotion` it is only reported as not enforced, and with
  * `everything` it remains a blocker.
  */
+
 import type { Bytes } from '../../base/bytes.ts';
 import { isWithin } from '../../base/namespace.ts';
+import { paceOf } from '../../base/pace.ts';
 import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
 import { putClosedEntry, putClosedItem } from '../../model/mounts/closed.ts';
 import { type MountEntry, mountRequestPath } from '../../model/mounts/mount.ts';
-import { tableWriteOptions } from '../../model/mounts/stored-table.ts';
 import { mountByAccessorInCluster, storeMount } from '../../model/mounts/table.ts';
 import type { Item, Section } from '../contract/converter.ts';
 import { type Closes, closesWith } from '../converters/absence.ts';
@@ -77,7 +78,7 @@ export async function closeMount(attempt: Attempt, accessor: string, path: strin
   const mount = await mountByAccessorInCluster(tx, accessor);
   if (mount === undefined || mount.closed || SINGLETON_TYPES.has(mount.type)) return;
   const reason = `it may be less restricted without the closed item ${path}`.slice(0, TEXT_CHARACTERS_MAX);
-  await storeMount(tx, { ...mount, closed: { reason } }, tableWriteOptions({ env, isAlone: true }));
+  await storeMount(tx, { ...mount, closed: { reason } }, paceOf(env));
   reportClosed(attempt, [mountRequestPath(mount), reason]);
 }
 

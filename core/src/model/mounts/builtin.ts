@@ -4,13 +4,13 @@ import { toHex, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
 import { BUILTIN_TYPES, type BuiltinType, builtinUuid, type Namespace } from '../../base/namespace.ts';
+import type { Pace } from '../../base/pace.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { NamespaceEntry } from '../namespaces/registry.ts';
 import { CORE_PLUGIN_VERSION } from './catalog.ts';
 import { descendShown } from './hidden.ts';
 import type { MountEntry } from './mount.ts';
 import { heldMounts, includesMount } from './mount-set.ts';
-import type { TableWriteOptions } from './stored-table.ts';
 import { DEFAULT_CONFIG, newAccessor, storeMount } from './table.ts';
 
 type Row = Pick<MountEntry, 'table' | 'path' | 'description'> & Partial<MountEntry>;
@@ -75,12 +75,8 @@ export async function createDefaultMounts(tx: Tx, env: Env): Promise<void> {
   for (const type of ['identity', 'system', 'token'] as const) await storeMount(tx, newRootMount(env, type));
 }
 
-export async function createNamespaceMounts(
-  tx: Tx,
-  namespace: Namespace,
-  writing: TableWriteOptions,
-): Promise<void> {
-  for (const type of BUILTIN_TYPES) await storeMount(tx, builtinMount(namespace, type), writing);
+export async function createNamespaceMounts(tx: Tx, namespace: Namespace, pace: Pace): Promise<void> {
+  for (const type of BUILTIN_TYPES) await storeMount(tx, builtinMount(namespace, type), pace);
 }
 
 /**

@@ -7,6 +7,7 @@
 
 import type { Env } from '../../base/env.ts';
 import { uuid } from '../../base/ids.ts';
+import { paceOf } from '../../base/pace.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import { isSetReadOnly } from '../../storage/barrier/set-keys.ts';
@@ -26,15 +27,13 @@ import { pluginToMount } from './plugin-choice.ts';
 import { quotasFollowMount } from './quotas.ts';
 import { recordDeletion } from './recently-deleted.ts';
 import { unlistRetainedIn } from './retained.ts';
-import { type TablePart, tableWriteOptions } from './stored-table.ts';
+import type { TablePart } from './stored-table.ts';
 import { conflictingMount, dropMount, freeAccessor, type MountTable, mountAt, storeMount } from './table.ts';
 import { addTombstone } from './tombstones.ts';
 
 export type MountDeps = {
   readonly env: Env;
   readonly catalog: Catalog;
-  /** This cluster does not replicate. */
-  readonly isAlone?: boolean;
   /** The system's longest lease TTL, ms. */
   readonly maxLeaseTtlMs: number;
   /** Revokes the leases and tokens of a mount, within `tx`. Refusal 409 when it has secrets and is `moved` to another namespace. */
@@ -110,9 +109,9 @@ export async function checkFree(
 
 /** Mounts a secrets engine or enables an auth method. Refusal 400 with Vault's texts. */
 export async function addMount(tx: Tx, deps: MountDeps, input: MountInput): Promise<MountEntry> {
-  const writing = tableWriteOptions(deps);
+  const pace = paceOf(deps.env);
   const entry = await planMount(tx, deps, input);
-  await storeMount(tx, entry, writing);
+  await storeMount(tx, entry, pace);
   return entry;
 }
 
@@ -210,13 +209,13 @@ export async function removeMount(tx: Tx, deps: MountDeps, table: MountTable, pa
 
 /** Like `removeMount`, for any row as it was read in `tx`. */
 export async function unmount(tx: Tx, deps: MountDeps, entry: MountEntry): Promise<void> {
-  const writing = tableWriteOptions(deps);
+  const pace = paceOf(deps.env);
   await deps.revokeLeases(tx, entry);
   // Quotas below the path of a hidden mount may be those of a local one.
   if (!(await isHidden(tx, entry))) {
     await quotasFollowMount(tx, entry);
   }
-  await dropMount(tx, entry, writing);
+  await dropMount(tx, entry, pace);
   scheduleDeletion(tx, deps.env, entry);
   await unlistRetainedIn(tx, entry.uuid);
   // The tombstone of a namespace covers its built-in mounts.
@@ -270,10 +269,10 @@ export async function planMove(
 
 /** Moves a mount to another path. Its data stays in place, and its leases are revoked. Throws the same refusals as `planMove`. */
 export async function moveMount(tx: Tx, deps: MountDeps, from: string, to: string): Promise<MountEntry> {
-  const writing = tableWriteOptions(deps);
+  const pace = paceOf(deps.env);
   const { entry, moved } = await planMove(tx, from, to);
   await deps.revokeLeases(tx, entry, moved);
-  await storeMount(tx, moved, writing);
+  await storeMount(tx, moved, pace);
   await quotasFollowMount(tx, entry, moved);
   if (deps.position) await recordMove(tx, deps.env, await deps.position(tx), entry, moved);
   return moved;

@@ -4,13 +4,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { utf8 } from '../../base/bytes.ts';
-import { engineWithCommit } from '../../replication/testing/engine-with-commit.ts';
 import { systemNode } from '../../requests/system/testing/system-node.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { NoFreeSpace } from '../../storage/engine/engine.ts';
-import { MemoryDisk } from '../../storage/engine/memory.ts';
-import { stage } from '../../testing/stage.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { LIST_BYTES_MAX, PART_BYTES_MAX } from './stored-table.ts';
 import { dropMount, findMount, freeAccessor, mountByAccessor, mountByUuid, storeMount } from './table.ts';
@@ -21,17 +17,21 @@ const WRITTEN: Record<string, string> = JSON.parse(
 );
 const MOUNTS: readonly MountEntry[] = Object.values(WRITTEN).flatMap((list) => JSON.parse(list));
 
-async function storeOfFormat1() {
+async function newStore() {
   const { barrier, open } = await systemNode();
   await open();
   barrier.setCaching(true);
+  return barrier;
+}
+
+async function storeOfFormat1() {
+  const barrier = await newStore();
   await barrier.transact(async (tx) => {
     for (const [key, list] of Object.entries(WRITTEN)) tx.put(key, utf8(list));
   });
   return barrier;
 }
 
-/** The table as version 0.1.0 reads it. */
 async function asLists(tx: ReadTx, table: string): Promise<readonly MountEntry[]> {
   const list = async (keyClass: string) =>
     (await getJson<MountEntry[]>(tx, `${keyClass}/core/${table}`)) ?? [];
@@ -46,15 +46,6 @@ async function assertFound(tx: ReadTx): Promise<void> {
   }
 }
 
-/** Returns a mount that makes its list `beyond` bytes longer than the limit of version 0.1.0. */
-function filling(table: MountEntry['table'], local: boolean, beyond: number): MountEntry {
-  const mount = numberedMount(5000, { table, local, description: 'ü' });
-  const used = utf8(
-    `${WRITTEN[`${local ? 'local' : 'shared'}/core/${table}`]},${JSON.stringify(mount)}`,
-  ).length;
-  return { ...mount, description: `ü${'d'.repeat(LIST_BYTES_MAX - used + beyond)}` };
-}
-
 test('the tables of version 0.1.0 are read as they are', async () => {
   const store = await storeOfFormat1();
   assert.equal(MOUNTS.length, 2007);
@@ -64,50 +55,50 @@ test('the tables of version 0.1.0 are read as they are', async () => {
   );
 });
 
+test('a long list of version 0.1.0 becomes pages at its next change', async () => {
+  const store = await storeOfFormat1();
+  await store.transact((tx) => storeMount(tx, numberedMount(5000)));
+  await assert.rejects(
+    store.read((tx) => asLists(tx, 'mounts')),
+    /mounts v2: upgrade/,
+  );
+  await store.read(assertFound);
+});
+
 for (const [table, local] of [
   ['mounts', false],
   ['auth', true],
 ] as const) {
-  test(`version 0.1.0 reads the table "${table}" up to the last byte that it could hold, and beyond that no part`, async () => {
-    const store = await storeOfFormat1();
-    await store.transact((tx) => storeMount(tx, filling(table, local, 0)));
+  test(`the table "${table}" is a list up to the last byte of the limit, and beyond that no part is`, async () => {
+    const store = await newStore();
+    const used =
+      (await store.read((tx) => tx.get(`${local ? 'local' : 'shared'}/core/${table}`)))?.length ?? 1;
+    const mount = numberedMount(5000, { table, local, description: 'ü' });
+    const free = LIST_BYTES_MAX - used - utf8(`,${JSON.stringify(mount)}`).length;
+    const fill = (beyond: number) =>
+      store.transact((tx) => storeMount(tx, { ...mount, description: `ü${'d'.repeat(free + beyond)}` }));
+    await fill(0);
     const full = await store.read((tx) => asLists(tx, table));
-    assert.equal(full.length, MOUNTS.filter((mount) => mount.table === table).length + 1);
 
-    await store.transact((tx) => storeMount(tx, filling(table, local, 1)));
-    for (const key of [`shared/core/${table}`, `local/core/${table}`]) {
+    await fill(1);
+    for (const key of [`shared/core/${table}`, `local/core/${table}`])
       await assert.rejects(
         store.read((tx) => getJson(tx, key)),
         /mounts v2: upgrade/,
       );
-    }
-    await store.read(assertFound);
+    assert.equal((await store.read((tx) => allMounts(tx, table))).length, full.length);
 
-    await store.transact((tx) => storeMount(tx, filling(table, local, 0)));
+    await fill(0);
     assert.deepEqual(await store.read((tx) => asLists(tx, table)), full);
-    for (const keyClass of ['shared', 'local']) {
+    for (const keyClass of ['shared', 'local'])
       assert.deepEqual(await store.read((tx) => tx.scan(`${keyClass}/core/${table}-pages/`, 1)), []);
-    }
   });
 }
-
-test('a change by version 0.1.0 counts, also in a table that has been in pages', async () => {
-  const store = await storeOfFormat1();
-  const large = filling('mounts', false, 1);
-  await store.transact((tx) => storeMount(tx, large));
-  await store.transact((tx) => dropMount(tx, large));
-  await store.read(assertFound);
-  await store.transact((tx) => appendToList(tx, 3000, 3001));
-  const found = async () => (await store.read((tx) => findMount(tx, 'm3000/x')))?.mount;
-  assert.deepEqual(await found(), numberedMount(3000));
-  await store.transact((tx) => storeMount(tx, large));
-  assert.deepEqual(await found(), numberedMount(3000));
-});
 
 test('a full table refuses a mount, and a table of a later format is not read', async () => {
   const store = await storeOfFormat1();
   await store.transact(async (tx) => {
-    await storeMount(tx, filling('mounts', false, 1));
+    await storeMount(tx, numberedMount(5000));
     putJson(tx, 'shared/core/mounts-pages/head', { bytes: PART_BYTES_MAX, lastPage: 1000 });
     tx.put('shared/core/auth', utf8('mounts v3: upgrade'));
   });
@@ -129,50 +120,15 @@ test('a colliding accessor is regenerated', async () => {
   assert.equal(await store.read((tx) => freeAccessor(tx, entropy, 'kv')), 'kv_00001001');
 });
 
-test('a cluster that is alone takes pages early, and has lists again as a primary', async () => {
-  const { vault, call } = await stage();
-  const listed = () => vault.core.store.read((tx) => asLists(tx, 'mounts'));
-  const mount = (path: string) =>
-    call('update', `sys/mounts/${path}`, { type: 'kv', description: 'd'.repeat(70_000) });
-  const before = (await listed()).length;
-  await call('update', 'sys/replication/dr/primary/disable');
-  await mount('one');
-  await assert.rejects(listed(), /mounts v2: upgrade/);
-  await call('update', 'sys/replication/dr/primary/enable');
-  assert.equal((await listed()).length, before + 1);
-  await mount('two');
-  assert.equal((await listed()).length, before + 2);
-  await vault.close();
-});
-
 test('a list as long as the one that was just written does not pass for it', async () => {
-  const store = await storeOfFormat1();
+  const store = await newStore();
+  const before = await store.read((tx) => getJson(tx, 'shared/core/mounts'));
   await store.transact((tx) => storeMount(tx, numberedMount(3000)));
   await store.transact(async (tx) => {
-    tx.put('shared/core/mounts', utf8(WRITTEN['shared/core/mounts'] ?? ''));
+    putJson(tx, 'shared/core/mounts', before);
     await appendToList(tx, 3001, 3002);
   });
   assert.equal(await store.read((tx) => findMount(tx, 'm3000/x')), undefined);
-});
-
-test('a new primary serves from its pages when the disk has no free space for the lists', async () => {
-  let full = false;
-  const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
-    full && writes.some(({ key }) => key.endsWith('/core/mounts'))
-      ? Promise.reject(new NoFreeSpace('full'))
-      : commit(writes, fence),
-  );
-  const { vault, call } = await stage({ engine });
-  await call('update', 'sys/replication/dr/primary/disable');
-  await call('update', 'sys/mounts/one', { type: 'kv', description: 'd'.repeat(70_000) });
-  full = true;
-  await call('update', 'sys/replication/dr/primary/enable');
-  assert.equal(vault.core.nodeState(), 'active');
-  await assert.rejects(
-    vault.core.store.read((tx) => asLists(tx, 'mounts')),
-    /mounts v2/,
-  );
-  await vault.close();
 });
 
 test('a tenant and its children have one share of the table, and the remaining capacity is reserved for the root namespace', async () => {
@@ -195,7 +151,6 @@ test('a tenant and its children have one share of the table, and the remaining c
   await assert.rejects(put(inside('a/', 0, 70_000)), { status: 413, message: /limited to 65536 bytes/ });
   // The first is counted when the list becomes a tree.
   await put(inside('a/', 0));
-  await put(filling('mounts', false, 1));
   await leave(45_000);
   await put(inside('a/x/', 1));
   await assert.rejects(put(inside('a/y/', 2)), full);

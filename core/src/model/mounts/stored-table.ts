@@ -2,23 +2,19 @@
  * How a mount table is stored and searched (docs/formats/mount-table.md). It is indexed in several sort orders, such as by path
  * and by UUID; an item is one key of such an order. It has two parts, one for each key class: local mounts, and all others.
  *
- * While each part fits into one entry, both are lists (format 1), which version 0.1.0 reads and writes too. Otherwise both are
- * trees of pages (format 2), and a notice that version 0.1.0 cannot parse replaces each list. A table has one form at a time, and
- * changes it in the WAL entry of the mount that crosses the limit.
+ * While each part is small, both are lists (format 1). Otherwise both are trees of pages (format 2), and a notice replaces each
+ * list. A table has one form at a time, and changes it in the WAL entry of the mount that crosses the limit. Earlier releases
+ * have stored lists of up to 1 MiB, which become pages at their next change.
  *
  * In a performance replication set each part has its own form, because a secondary writes only the local one.
- *
- * A cluster that does not replicate has no secondary that could run version 0.1.0, and switches to pages much earlier, because
- * each change rewrites a whole list.
  */
 
 import { type Bytes, concat, text, utf8 } from '../../base/bytes.ts';
-import type { Env } from '../../base/env.ts';
-import { type Pace, paceOf } from '../../base/pace.ts';
+import type { Pace } from '../../base/pace.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
-import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { type MountEntry, slotOf } from './mount.ts';
 import { floorIndex, leafItems, PageTree } from './page-tree.ts';
 import { EVERY_MOUNT, itemsOf, keyOf, type MountItem, SORT_ORDERS, type SortOrder } from './sort-orders.ts';
@@ -27,30 +23,12 @@ import { bytesOf, changeWeights, checkMountSize, type MountChange, weightItems }
 /** One of the two parts of a mount table: its local mounts, or its shared ones. */
 export type TablePart = Pick<MountEntry, 'table' | 'local'>;
 
-export type TableWriteOptions = {
-  readonly pace: Pace;
-  /** This cluster does not replicate, so no secondary of version 0.1.0 can have its tables. */
-  readonly isAlone?: boolean | undefined;
-};
-
-export function tableWriteOptions(deps: {
-  readonly env: Pick<Env, 'clock' | 'timers'>;
-  readonly isAlone?: boolean;
-}): TableWriteOptions {
-  return { pace: paceOf(deps.env), isAlone: deps.isAlone };
-}
-
-/** The longest list that a cluster without replication writes, bytes: about 130 mounts. */
-const LIST_BYTES_ALONE_MAX: number = 64 * 1024;
-/** The largest entry of version 0.1.0, bytes. */
-export const LIST_BYTES_MAX: number = 1024 * 1024;
+/** The longest list that is written, bytes: about 130 mounts. Each change rewrites a whole list. */
+export const LIST_BYTES_MAX: number = 64 * 1024;
 /** The largest part, in the bytes of its list: some 200,000 mounts. sys/mounts holds one and a half times that in memory. */
 export const PART_BYTES_MAX: number = 96 * 1024 * 1024;
 
-/**
- * The notice that replaces a list in format 2. Version 0.1.0 logs the error of JSON.parse, which quotes a text of at most 20
- * characters in full.
- */
+/** The notice that replaces a list in format 2. */
 const NOTICE = 'mounts v2: upgrade';
 /** Items of a list that `itemsAfter` returns at a time. */
 const LIST_ITEMS_MAX = 128;
@@ -151,12 +129,7 @@ export async function smallTable(
 }
 
 /** Stores a change of `part`, and leaves the table in the form that its size requires. Refusal 413 when it is full. */
-export async function changePart(
-  tx: Tx,
-  part: TablePart,
-  change: MountChange,
-  { pace, isAlone }: TableWriteOptions,
-): Promise<void> {
+export async function changePart(tx: Tx, part: TablePart, change: MountChange, pace: Pace): Promise<void> {
   checkMountSize(change);
   const other = (await isInSet(tx)) ? undefined : { table: part.table, local: !part.local };
   const parts = other === undefined ? [part] : [part, other];
@@ -165,27 +138,13 @@ export async function changePart(
     throw new Refusal(413, `the mount table would be larger than ${PART_BYTES_MAX} bytes`);
   }
   const largest = other === undefined ? bytes : Math.max(bytes, await bytesOfPart(tx, other));
-  const fits = largest <= (isAlone ? LIST_BYTES_ALONE_MAX : LIST_BYTES_MAX);
+  const fits = largest <= LIST_BYTES_MAX;
   const form = await formOf(tx, part);
   await pace();
   if (form.kind === 'list' && fits) return changeList(tx, part, form, change);
   if (form.kind === 'list') for (const each of parts) await convertToPages(tx, each, pace);
   await changePages(tx, part, change, bytes);
   if (fits) for (const each of parts) await convertToList(tx, each, pace);
-}
-
-/** Converts the tables that version 0.1.0 could hold to lists. A primary does so before it serves and admits a secondary. */
-export async function listTablesThatFit(store: Store, pace: Pace): Promise<void> {
-  for (const table of ['mounts', 'auth'] as const) {
-    const parts = [false, true].map((local) => ({ table, local }));
-    await store.transact(async (tx) => {
-      for (const part of parts) {
-        const head = await getJson<Head>(tx, headKey(part));
-        if (head === undefined || head.bytes > LIST_BYTES_MAX) return;
-      }
-      for (const part of parts) await convertToList(tx, part, pace);
-    });
-  }
 }
 
 const LIST_KEYS = {

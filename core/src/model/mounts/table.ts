@@ -11,7 +11,7 @@
 import { toHex } from '../../base/bytes.ts';
 import type { Entropy } from '../../base/env.ts';
 import { sameNamespace } from '../../base/namespace.ts';
-import { UNPACED } from '../../base/pace.ts';
+import { type Pace, UNPACED } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
@@ -22,7 +22,7 @@ import { heldMounts, includesMount, storeHeldMounts, withMount } from './mount-s
 import { MOUNT_TABLES, partMountBy, partMountOverlapping, partMountsAfter } from './part-search.ts';
 import { filtersFollowMount } from './paths-filter.ts';
 import { EVERY_MOUNT, type MountSelection } from './sort-orders.ts';
-import { changePart, mountOfPart, type TablePart, type TableWriteOptions } from './stored-table.ts';
+import { changePart, mountOfPart, type TablePart } from './stored-table.ts';
 
 export type MountTable = MountEntry['table'];
 
@@ -160,23 +160,15 @@ export function backendOf(mount: MountEntry): string {
 }
 
 /** Puts `entry` into its table, replacing the row with its uuid. */
-export async function storeMount(
-  tx: Tx,
-  entry: MountEntry,
-  writing: TableWriteOptions = { pace: UNPACED },
-): Promise<void> {
+export async function storeMount(tx: Tx, entry: MountEntry, pace: Pace = UNPACED): Promise<void> {
   const before = await partMountBy(tx, entry, 'uuid', entry.uuid);
   await indexDurability(tx, before, entry);
   await filtersFollowMount(tx, { before, after: entry });
-  await changePart(tx, entry, { before, after: entry }, writing);
+  await changePart(tx, entry, { before, after: entry }, pace);
 }
 
 /** Removes `entry`, as it was read in `tx`, from its table. */
-export async function dropMount(
-  tx: Tx,
-  entry: MountEntry,
-  writing: TableWriteOptions = { pace: UNPACED },
-): Promise<void> {
+export async function dropMount(tx: Tx, entry: MountEntry, pace: Pace = UNPACED): Promise<void> {
   await indexDurability(tx, entry);
   await filtersFollowMount(tx, { before: entry });
   if (!entry.local && !tx.isOutsideSet) {
@@ -185,7 +177,7 @@ export async function dropMount(
     const held = await heldMounts(tx);
     if (!includesMount(held, entry.uuid)) storeHeldMounts(tx, withMount(held, entry.uuid));
   }
-  await changePart(tx, entry, { before: entry }, writing);
+  await changePart(tx, entry, { before: entry }, pace);
 }
 
 /** `<type>_<8 hex digits>`. */

@@ -2,7 +2,9 @@
  * The handler logic shared by enabling and tuning a mount. An external plugin must pass a test start (a trial) with the new
  * version and options before they are stored.
  */
+
 import { sameJson } from '../../base/json.ts';
+import { paceOf } from '../../base/pace.ts';
 import { PluginFailure } from '../../base/plugins.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import { admitPlugins } from '../../model/logical/plugin-admission.ts';
@@ -11,11 +13,9 @@ import { pluginOfMount } from '../../model/mounts/external-plugins.ts';
 import { ineffectiveSettings } from '../../model/mounts/ineffective.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
-import { tableWriteOptions } from '../../model/mounts/stored-table.ts';
 import { storeMount } from '../../model/mounts/table.ts';
 import { type SystemContext, withSystemExternalCall } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
-import { mountDeps } from '../kernel/mounts/deps.ts';
 import { type PluginTrial, tryPlugin } from '../kernel/plugins/trial.ts';
 
 /** A planned change of a mount. A warning makes the response a 200 with a body, as in Vault after an upgrade of kv. */
@@ -43,12 +43,12 @@ export function changingMount<Call extends MountCall>(
   /** Applies the change. Returns undefined if it needs another trial than the one that has `passed`. */
   const change = async (call: Call, passed?: PluginTrial): Promise<Response | undefined> => {
     const { tx, core } = call;
-    const writing = tableWriteOptions(mountDeps(core));
+    const pace = paceOf(core.env);
     const planned = await admitted(call);
     const trial = await trialFor(call, planned);
     if (trial && !sameJson([trial.entry, trial.options], [passed?.entry, passed?.options])) return undefined;
     const { before, mount, warning, notices } = planned;
-    await storeMount(tx, mount, writing);
+    await storeMount(tx, mount, pace);
     if (trial && before) tx.afterCommit(() => void core.mounts.of(mount).plugins.release());
     return warning === undefined ? warned(notices) : { status: 200, warnings: [warning, ...notices] };
   };

@@ -10,6 +10,7 @@ import { MOUNT_ALIASES } from '@holdfast/api/mount-aliases';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { isUuid } from '../../../base/ids.ts';
 import { BUILTIN_TYPES, type BuiltinType, namespacePath, parseBuiltinUuid } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { builtinMount, newRootMount } from '../../../model/mounts/builtin.ts';
 import { backendAt, CORE_PLUGIN_VERSION, SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import {
@@ -27,7 +28,6 @@ import {
   pathInNamespace,
 } from '../../../model/mounts/mount.ts';
 import { checkMountPath, quoted } from '../../../model/mounts/mount-path.ts';
-import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import {
   conflictingMount,
   DEFAULT_CONFIG,
@@ -278,5 +278,5 @@ async function store({ tx, env }: TablesCall, entry: MountEntry): Promise<void> 
     throw new Unconvertible(
       `its path, UUID or accessor conflicts with the mount ${quoted(mountRequestPath(rival))}`,
     );
-  await storeMount(tx, entry, tableWriteOptions({ env, isAlone: true }));
+  await storeMount(tx, entry, paceOf(env));
 }

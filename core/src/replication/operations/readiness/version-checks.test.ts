@@ -25,7 +25,7 @@ function mount(cluster: Cluster, table: MountEntry['table'], type: string): Prom
     config: DEFAULT_CONFIG,
     runningVersion: '',
   };
-  return cluster.barrier.transact((tx) => changePart(tx, after, { after }, { pace: UNPACED }));
+  return cluster.barrier.transact((tx) => changePart(tx, after, { after }, UNPACED));
 }
 
 async function versionCheck(cluster: Cluster): Promise<string> {

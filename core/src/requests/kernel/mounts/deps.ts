@@ -30,7 +30,6 @@ export function mountDeps(core: Core): MountDeps {
   return {
     env: core.env,
     catalog: core.backends,
-    isAlone: core.replication.drMode() === 'disabled',
     maxLeaseTtlMs: core.config.maxLeaseTtlMs,
     async revokeLeases(tx, mount, moved) {
       const path = mountRequestPath(mount);

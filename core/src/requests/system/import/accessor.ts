@@ -2,16 +2,15 @@
 
 import { sysImportAccessor } from '@holdfast/api/endpoints/sys-import';
 import { sameNamespace } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { backendAt } from '../../../model/mounts/catalog.ts';
 import { mountPrefix, pathInNamespace } from '../../../model/mounts/mount.ts';
-import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountByAccessorInCluster, storeMount } from '../../../model/mounts/table.ts';
 import { type SystemContext, systemRoute } from '../../kernel/core.ts';
 import { serial } from '../../kernel/matrix/serial.ts';
-import { mountDeps } from '../../kernel/mounts/deps.ts';
 import { subjectOfField } from '../mount-subject.ts';
 import { idOf, mountViewAt } from './given.ts';
 
@@ -25,7 +24,7 @@ async function update({ tx, core, fields }: SystemContext<typeof sysImportAccess
   const accessor = idOf(fields.accessor);
   const owner = await mountByAccessorInCluster(tx, accessor);
   if (owner === undefined) {
-    await storeMount(tx, { ...mount, accessor }, tableWriteOptions(mountDeps(core)));
+    await storeMount(tx, { ...mount, accessor }, paceOf(core.env));
     // The source manages the same accounts.
     if (backendAt(core.backends, mount)?.jobs?.some((job) => job.changesOutside))
       await core.replication.copyState.noteImported(tx, mountPrefix(mount));

@@ -3,11 +3,11 @@
 import type { Env } from '../../../base/env.ts';
 import { base62 } from '../../../base/ids.ts';
 import { NAMESPACE_ID_LENGTH, namespaceId, namespacePath } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import { builtinMount, createNamespaceMounts } from '../../../model/mounts/builtin.ts';
 import { isBeingDeleted } from '../../../model/mounts/deletions.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
-import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { conflictingMount } from '../../../model/mounts/table.ts';
 import {
   type NamespaceEntry,
@@ -20,7 +20,6 @@ import { LEASE_PREFIX } from '../../../model/tokens/keys.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
-import { mountDeps } from '../../kernel/mounts/deps.ts';
 
 /** Leaves room for the path of a mount and of a secret. */
 const PATH_CHARACTERS_MAX = 1024;
@@ -64,7 +63,7 @@ export async function createNamespace(tx: Tx, core: Core, entry: NamespaceEntry)
   await refuseMountAt(tx, nameOf(entry));
   await core.replication.versionGate.use(tx, 'namespaces');
   storeNamespace(tx, entry);
-  await createNamespaceMounts(tx, entry, tableWriteOptions(mountDeps(core)));
+  await createNamespaceMounts(tx, entry, paceOf(core.env));
   await createDefaultPolicies(inNamespace(tx, entry));
 }
 

@@ -16,14 +16,12 @@ import {
 } from '../../../model/logical/recovery.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
-import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
 import { PASSWORD_POLICIES } from '../../../model/policy/password-policy.ts';
 import { getPolicy, putPolicy, sameSettings, settingsOf, versionOf } from '../../../model/policy/policies.ts';
 import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { Core } from '../../kernel/core.ts';
-import { mountDeps } from '../../kernel/mounts/deps.ts';
 import { counterpart } from '../../kernel/snapshots/counterparts.ts';
 
 const ACL_FOLDER = 'policies/acl/';
@@ -94,12 +92,7 @@ export function tuneRecoveryRule(core: Core, table: MountEntry['table']): Recove
         here: jsonEntry(recoverableTuningOf(here)),
         isSame: sameJson(recoverableTuningOf(then), recoverableTuningOf(here)),
         remarks: keptRemarks(sameJson(fixedOf(then), fixedOf(here)), MOUNT_KEEPS),
-        apply: () =>
-          storeMount(
-            tx,
-            { ...here, description: then.description, config },
-            tableWriteOptions(mountDeps(core)),
-          ),
+        apply: () => storeMount(tx, { ...here, description: then.description, config }, paceOf(core.env)),
       };
     },
   };

@@ -18,6 +18,7 @@ import {
   namespacePath,
   sameNamespace,
 } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { allEnforcements, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import { needsStorage } from '../../../model/leases/owned.ts';
@@ -45,7 +46,6 @@ import {
 import { checkMountPath, PROTECTED_MOUNTS, quoted } from '../../../model/mounts/mount-path.ts';
 import { movesOf, recordMove } from '../../../model/mounts/moves.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
-import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import {
   backendOf,
   freeAccessor,
@@ -59,7 +59,7 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import type { Core } from '../../kernel/core.ts';
-import { mountDeps, movePosition } from '../../kernel/mounts/deps.ts';
+import { movePosition } from '../../kernel/mounts/deps.ts';
 import { type Pair, relativeOf } from '../../kernel/snapshots/counterparts.ts';
 import { configLists, lockoutInfo } from '../mount-info.ts';
 import { keyTableOf } from '../storage-keys.ts';
@@ -400,7 +400,7 @@ async function recoverMount(
     async mount(tx) {
       await checkRecoverable(run, tx, prepared);
       await enableSnapshotFeatures(run, tx, mounts.past);
-      await storeMount(tx, mounts.now, tableWriteOptions(mountDeps(run.core)));
+      await storeMount(tx, mounts.now, paceOf(run.core.env));
       if (original === undefined) await recordReturn(run, tx, mounts, later);
       const at = await contextIn(tx);
       // Later writes may have brought other plugins than the snapshot has.

@@ -13,6 +13,7 @@ import {
   namespaceId,
   namespacePath,
 } from '../../../base/namespace.ts';
+import { paceOf } from '../../../base/pace.ts';
 import { badRequest, deniedByPolicy, Refusal } from '../../../base/refusal.ts';
 import { type GroupMembers, indexForeignMembers } from '../../../model/identity/foreign-members.ts';
 import { groupKey, OPEN_GROUPS } from '../../../model/identity/keys.ts';
@@ -20,7 +21,6 @@ import { builtinMount } from '../../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../../model/mounts/catalog.ts';
 import { lockAtDeletion } from '../../../model/mounts/recently-deleted.ts';
 import { refuseFilterEscape } from '../../../model/mounts/staging.ts';
-import { tableWriteOptions } from '../../../model/mounts/stored-table.ts';
 import { mountAt, storeMount } from '../../../model/mounts/table.ts';
 import {
   childNamespace,
@@ -36,7 +36,6 @@ import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { isSetReadOnly, SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { type Feature, featureKey } from '../../../storage/ledger/features.ts';
-import { mountDeps } from '../../kernel/mounts/deps.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { createNamespace, isIdFree, newNamespace } from '../namespaces/create.ts';
 import { builtinData } from './builtin-data.ts';
@@ -202,7 +201,7 @@ async function recoverNamespace(
     await createNamespace(inNamespace(tx, parent), core, lock ? { ...now, lock } : now);
     for (const builtin of builtins) {
       const { config, description } = (await mountAt(past, builtin.table, builtin.path)) ?? builtin;
-      await storeMount(tx, { ...builtin, config, description }, tableWriteOptions(mountDeps(core)));
+      await storeMount(tx, { ...builtin, config, description }, paceOf(core.env));
     }
     for (const id of await past.list(OPEN_GROUPS))
       indexForeignMembers(

@@ -23,7 +23,7 @@ import {
 } from '../../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
 import { mountView } from '../../../../model/mounts/split-view.ts';
-import { mountsIn, partOfKey, tableWriteOptions } from '../../../../model/mounts/stored-table.ts';
+import { mountsIn, partOfKey } from '../../../../model/mounts/stored-table.ts';
 import {
   backendOf,
   conflictingMount,
@@ -133,7 +133,7 @@ export function mountRules(core: Core): readonly LostRule[] {
             options,
             ...(versionedSince && { versionedSince }),
           };
-          return storeMount(tx, tuned, tableWriteOptions(mountDeps(core)));
+          return storeMount(tx, tuned, paceOf(core.env));
         },
       },
     restricts: ({ lost, here }) => !sameJson(lost?.config, here?.config),
@@ -226,7 +226,7 @@ export function newMountPutBack(
           await mustHaveNamespace(tx, mount);
           const pace = paceOf(env);
           if (mount.plugin) await replication.versionGate.use(tx, 'plugins');
-          await storeMount(tx, mount, { pace });
+          await storeMount(tx, mount, pace);
           const localPaths = backendAt(backends, mount)?.keys.localPaths;
           const view = localPaths && (await mountView(tx, mount, localPaths));
           for (const [key, value] of rows) {

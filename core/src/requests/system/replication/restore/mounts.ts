@@ -8,7 +8,7 @@
  */
 
 import { type Namespace, namespacePath } from '../../../../base/namespace.ts';
-import type { Pace } from '../../../../base/pace.ts';
+import { type Pace, paceOf } from '../../../../base/pace.ts';
 import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { familyOf, type KeyFamily } from '../../../../model/logical/key-table.ts';
 import type { LaterWrite, MountRecoveryContext } from '../../../../model/logical/recovery.ts';
@@ -17,14 +17,12 @@ import { cancelDeletion } from '../../../../model/mounts/deletions.ts';
 import { checkFree } from '../../../../model/mounts/lifecycle.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../../../model/mounts/part-search.ts';
-import { tableWriteOptions } from '../../../../model/mounts/stored-table.ts';
 import { mountByUuid, storeMount } from '../../../../model/mounts/table.ts';
 import { eachMountInCluster, identityMountsInUse } from '../../../../model/mounts/walk.ts';
 import { childNamespace, descend, nameOf } from '../../../../model/namespaces/registry.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Store, Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
-import { mountDeps } from '../../../kernel/mounts/deps.ts';
 import { createNamespace } from '../../namespaces/create.ts';
 import { ownerFor, viewFor } from '../../recovery/comparison.ts';
 import { recoveryOf } from '../../recovery/item.ts';
@@ -234,7 +232,7 @@ async function keepMount(restoring: Restoring, mount: MountEntry, keys: readonly
     );
     // A recovery may have been filling it at the restore point.
     cancelDeletion(tx, mount);
-    await storeMount(tx, mount, tableWriteOptions(mountDeps(staged)));
+    await storeMount(tx, mount, paceOf(staged.env));
   });
   const from = await viewFor(core, live, mount);
   await writeEach(restoring, keys, async (tx, key) => {
