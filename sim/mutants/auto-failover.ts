@@ -96,7 +96,7 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'the-position-never-advances',
     file: RENEWER,
-    find: 'mayAdvance() &&',
+    find: 'confirmed() > required &&',
     replace: 'false &&',
     breaks: 'a secondary takes over from a disk image of any age',
     profile: 'witness-races',

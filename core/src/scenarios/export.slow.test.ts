@@ -235,7 +235,7 @@ test('it neither begins nor completes without its DR secondary', async (t) => {
   refused(await step('complete', nonce), 400, /secondary/);
   await mustServe();
   await clock.advance(60_000);
-  refused(await prepare(), 400, /must stop every node and DR secondary/);
+  refused(await prepare(), 400, /must stop every DR secondary/);
   assert.equal((await prepare({ dry_run: true })).status, 200);
   await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
   assert.equal((await prepare()).status, 200);
