@@ -5,6 +5,7 @@ import type { Accepted, Break } from './comparison.ts';
 export const LAST_RELEASE = '1f8d84ee';
 
 const BREAKS: readonly Break[] = [
+  { change: /.*GET sys\/features: lost field \.data\.in_use\..*/, step: 'Do not read from `in_use`' },
   {
     change: /.*: (?:value of \S+: "?0"? became .*"semi-sync".*|lost field \S+\.durability as number)/,
     step: 'durability = "local"',
