@@ -30,8 +30,7 @@ export class Tally {
     for (const [name, watch] of Object.entries(watches)) {
       const { pings, loop } = await watch.look();
       const waitMs = percentile(pings, 1);
-      const samples = this.#samples.get(name) ?? { cpu: [], own: [], wait: [] };
-      this.#samples.set(name, samples);
+      const samples = this.#samples.getOrInsertComputed(name, () => ({ cpu: [], own: [], wait: [] }));
       samples.cpu.push(loop.cpuMax);
       samples.own.push(loop.ownMax);
       samples.wait.push(waitMs);

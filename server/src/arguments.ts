@@ -146,7 +146,7 @@ export function parseArguments(
     }
     value ??= 'true';
     checkValue(name, flag.kind, value);
-    texts.set(name, [...(texts.get(name) ?? []), value]);
+    texts.getOrInsert(name, []).push(value);
   }
   const text = (name: string): string | undefined => texts.get(name)?.at(-1);
   const bool = (name: string): boolean => parseBool(text(name) ?? 'false') ?? false;

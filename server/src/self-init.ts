@@ -48,9 +48,7 @@ export function sourcesOf({ initialize = [] }: ServerConfig, env: Env, environme
   return checkedSources(initialize, env, {
     variable: (name) => environment[name],
     file(path) {
-      const content = files.get(path) ?? readFileSync(path, 'utf8');
-      files.set(path, content);
-      return content;
+      return files.getOrInsertComputed(path, () => readFileSync(path, 'utf8'));
     },
   });
 }

@@ -67,7 +67,7 @@ export class Catalog {
     const since = Math.min(own, this.#since.get(file.to) ?? own);
     this.#since.set(file.to, since);
     this.#until.set(since, Math.max(file.time, this.#until.get(since) ?? since));
-    this.#endingAt.set(file.to, [...(this.#endingAt.get(file.to) ?? []), file]);
+    this.#endingAt.getOrInsert(file.to, []).push(file);
   }
 
   isRestorable({ from, isDamaged }: BackupFile): boolean {

@@ -50,12 +50,11 @@ export class SharedCache<V> {
     if (weight > this.#weightMax) return;
     while (this.#shares.held() + weight > this.#weightMax) this.#evict();
     const name = JSON.stringify(owner);
-    const group = this.#groups.get(name) ?? {
+    const group = this.#groups.getOrInsertComputed(name, () => ({
       name,
       owner,
       entries: new RecentlyUsed(Number.POSITIVE_INFINITY),
-    };
-    this.#groups.set(name, group);
+    }));
     this.#added += weight;
     const entry = { key, value, group, release: this.#shares.add(group.owner, weight), usedAt: this.#added };
     this.#entries.set(key, entry);

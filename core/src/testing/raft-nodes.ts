@@ -109,9 +109,7 @@ export class RaftNodes extends SeveralNodes {
   }
 
   machine(name: string): Machine {
-    const machine = this.#machines.get(name) ?? Object.assign(new Machine(), { nodeId: name });
-    this.#machines.set(name, machine);
-    return machine;
+    return this.#machines.getOrInsertComputed(name, () => Object.assign(new Machine(), { nodeId: name }));
   }
 
   override async start(name: string): Promise<Node> {

@@ -45,8 +45,7 @@ export function readResponseHeaders(
           `"${key.text}" is not a valid status for custom_response_headers: use "default", a class such as "2xx", or a status`,
         );
       }
-      const ofStatus = headers.get(key.text) ?? new Map<string, string>();
-      headers.set(key.text, ofStatus);
+      const ofStatus = headers.getOrInsertComputed(key.text, () => new Map());
       for (const object of objectsOf(item.value, place, findings)) {
         readHeaders(file, object, ofStatus, findings);
       }

@@ -10,14 +10,12 @@ export function withConfiguredKeysOnly({ seals, sealMemory }: SealDeps): SealDep
   const known = new WeakMap<KeyWrapper, KeyWrapper>();
   const restricted = (wrapper: KeyWrapper): KeyWrapper => {
     const { type, name, priority, disabled } = wrapper;
-    const result = known.get(wrapper) ?? {
+    return known.getOrInsertComputed(wrapper, () => ({
       ...{ type, name, priority, disabled },
       wrap: (plaintext, signal) => wrapper.wrap(plaintext, signal),
       unwrapForeign: (foreign, signal) => wrapper.unwrapForeign(foreign, signal),
       unwrap: (wrapped, signal) => wrapper.unwrap(wrapped, signal, 'configured-key'),
-    };
-    known.set(wrapper, result);
-    return result;
+    }));
   };
   return { sealMemory, seals: seals && (() => ({ ...seals(), wrappers: seals().wrappers.map(restricted) })) };
 }

@@ -103,8 +103,11 @@ export class Report {
   }
 
   #countsOf(mount: ReportedMount): Counts {
-    const counts = this.#mounts.get(mount.path) ?? { ...mount, converted: 0, excluded: 0, failed: 0 };
-    this.#mounts.set(mount.path, counts);
-    return counts;
+    return this.#mounts.getOrInsertComputed(mount.path, () => ({
+      ...mount,
+      converted: 0,
+      excluded: 0,
+      failed: 0,
+    }));
   }
 }

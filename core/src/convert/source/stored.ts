@@ -152,9 +152,7 @@ export class Stored {
   }
 
   #innerAt(name: string, value: unknown): Stored {
-    const inner = this.#inner.get(name) ?? new Stored(value, `${this.#prefix}${name}.`);
-    this.#inner.set(name, inner);
-    return inner;
+    return this.#inner.getOrInsertComputed(name, () => new Stored(value, `${this.#prefix}${name}.`));
   }
 
   #refuse(name: string, expected: string): never {

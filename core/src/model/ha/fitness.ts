@@ -128,8 +128,10 @@ export class Fitness {
       return;
     }
     if (distrust !== undefined && isStandby) distrust.isReproduced = true;
-    const failure = this.#failures.get(cause) ?? { since: this.#now(), isConfirmed: false };
-    this.#failures.set(cause, failure);
+    const failure = this.#failures.getOrInsertComputed(cause, () => ({
+      since: this.#now(),
+      isConfirmed: false,
+    }));
     if (failure.isConfirmed || !(hasLasted || this.#now() - failure.since >= CONFIRM_MS)) return;
     failure.isConfirmed = true;
     this.publish();

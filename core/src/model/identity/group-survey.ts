@@ -138,9 +138,7 @@ async function byChild(
   for (const member of await possiblyIndexed(tx, members)) {
     for (const folder of await tx.list(memberFolder(member) + namespacePath(tx.namespace), page)) {
       if (folder === GROUPS_FOLDER) continue;
-      const childMembers = children.get(folder) ?? [];
-      childMembers.push(member);
-      children.set(folder, childMembers);
+      children.getOrInsert(folder, []).push(member);
     }
     await pace();
   }

@@ -40,7 +40,7 @@ export class QuotaIndex<Q extends QuotaScope> {
     this.quotas = quotas;
     for (const quota of quotas) {
       const stem = stemOf(quota).toLowerCase();
-      this.#byStem.set(stem, [...(this.#byStem.get(stem) ?? []), quota]);
+      this.#byStem.getOrInsert(stem, []).push(quota);
     }
     this.#stemLengths = [...new Set(quotas.map((quota) => stemOf(quota).length))];
   }

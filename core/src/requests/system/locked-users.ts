@@ -23,8 +23,7 @@ export const lockedUsersRoute = systemRoute(sysLockedUsers, {
     for (const [accessor, users] of await lockedUsers(tx, env.clock.now(), requestedAccessor)) {
       const namespace = (await mountByAccessorInCluster(tx, accessor))?.namespace;
       if (!(await isAccessibleNamespace(tx, namespace))) continue;
-      const group = found.get(namespaceId(namespace)) ?? { namespace, mounts: [] };
-      found.set(namespaceId(namespace), group);
+      const group = found.getOrInsertComputed(namespaceId(namespace), () => ({ namespace, mounts: [] }));
       group.mounts.push({
         mount_accessor: accessor,
         counts: users.length,

@@ -248,8 +248,11 @@ export class EntryCache {
   }
 
   #begin(key: string): Writing {
-    const writing = this.#writing.get(key) ?? { commits: 0, events: 0, wanted: this.get(key) !== undefined };
-    this.#writing.set(key, writing);
+    const writing = this.#writing.getOrInsertComputed(key, () => ({
+      commits: 0,
+      events: 0,
+      wanted: this.get(key) !== undefined,
+    }));
     writing.commits += 1;
     writing.events += 1;
     return writing;

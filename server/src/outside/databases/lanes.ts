@@ -33,8 +33,7 @@ export function createDatabases(): Databases {
   const lanes = new Map<string, Lane>();
   return {
     async session(name, target, signal, work) {
-      const lane = lanes.get(name) ?? { mutex: new Mutex(), waiting: 0 };
-      lanes.set(name, lane);
+      const lane = lanes.getOrInsertComputed(name, () => ({ mutex: new Mutex(), waiting: 0 }));
       clearTimeout(lane.idle);
       lane.waiting += 1;
       const queued = performance.now();

@@ -348,9 +348,7 @@ export class Peers {
   }
 
   #link(pin: string): Link {
-    const link = this.#links.get(pin) ?? {};
-    this.#links.set(pin, link);
-    return link;
+    return this.#links.getOrInsert(pin, {});
   }
 
   #suggest(pin: string, address: string): void {

@@ -45,9 +45,7 @@ export class Hosts {
   }
 
   static of(address: DatabaseAddress): Hosts {
-    const hosts = Hosts.#known.get(address) ?? new Hosts(address.hosts);
-    Hosts.#known.set(address, hosts);
-    return hosts;
+    return Hosts.#known.getOrInsertComputed(address, () => new Hosts(address.hosts));
   }
 
   /** Returns a session with a writable host, or else with one that is currently read-only. Rejects with DatabaseProblem. */

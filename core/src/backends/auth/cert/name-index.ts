@@ -32,8 +32,7 @@ export function nameIndexOf(allowed: ReadonlyMap<number, AllowedNames>): NameInd
   const roles = new Map<string, number[]>();
   for (const [role, lists] of choices) {
     for (const key of lists.sort((a, b) => sharing(a) - sharing(b))[0] ?? [EVERY_NAME]) {
-      if (!roles.has(key)) roles.set(key, []);
-      roles.get(key)?.push(role);
+      roles.getOrInsert(key, []).push(role);
     }
   }
   const affixes = [...roles.keys()].filter((key) => !key.startsWith('='));

@@ -88,8 +88,7 @@ async function indexOf({ tx, instance, env }: IndexContext): Promise<RoleIndex> 
   const byKey = new Map<string, number[]>();
   for (const { first, keys, others } of byPem.values()) {
     for (const key of keys) {
-      if (!byKey.has(key)) byKey.set(key, []);
-      byKey.get(key)?.push(trusts.length);
+      byKey.getOrInsert(key, []).push(trusts.length);
     }
     trusts.push({ first, others: [...others.keys()], byName: nameIndexOf(others) });
   }

@@ -49,7 +49,7 @@ export async function lockedUsers(
   for await (const { key, lock } of allLocks(tx, prefix)) {
     if (lock.until <= now) continue;
     const mount = key.slice(LOCKS.length).split('/', 1)[0] as string;
-    found.set(mount, [...(found.get(mount) ?? []), lock.user]);
+    found.getOrInsert(mount, []).push(lock.user);
   }
   return found;
 }

@@ -43,8 +43,7 @@ export function buildList(
 ): Promise<SignedList> {
   const queues = external.instance.memory(QUEUES_BY_AUTHORITY);
   const name = authorityOf(issuer);
-  const queue: Queue = queues.get(name) ?? { last: Promise.resolve(), waiting: new Map() };
-  queues.set(name, queue);
+  const queue = queues.getOrInsertComputed(name, () => ({ last: Promise.resolve(), waiting: new Map() }));
   const task = `${kind} ${isForced}`;
   const shared = queue.waiting.get(task);
   if (shared !== undefined) return shared;

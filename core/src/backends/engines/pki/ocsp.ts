@@ -98,12 +98,12 @@ async function responderFor(
 }
 
 async function issuersByHashes({ view, env }: PkiReadStorage, hash: StatusQuery['hash']): Promise<ByHashes> {
-  const found = new Map<string, readonly string[]>();
+  const found = new Map<string, string[]>();
   const pace = paceOf(env);
   for (const issuer of (await getCatalog(view)).issuers) {
     const { subject, keyBits } = await issuerCertificate(view, issuer);
     const key = hashesKey(env.crypto.digest(hash, subject), env.crypto.digest(hash, keyBits));
-    found.set(key, [...(found.get(key) ?? []), issuer.id]);
+    found.getOrInsert(key, []).push(issuer.id);
     await pace();
   }
   return found;

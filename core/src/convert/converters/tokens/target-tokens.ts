@@ -111,9 +111,7 @@ export class TargetTokens {
    * root token; any other is generated.
    */
   saltOf({ namespace }: ExportedNamespace): Bytes {
-    const salt = this.#salts.get(namespaceId(namespace)) ?? utf8(uuid(this.#root.env.entropy));
-    this.#salts.set(namespaceId(namespace), salt);
-    return salt;
+    return this.#salts.getOrInsertComputed(namespaceId(namespace), () => utf8(uuid(this.#root.env.entropy)));
   }
 
   /** The storage name of a token, an accessor or a lease ID. */

@@ -384,14 +384,13 @@ export class KeyGuard {
   /** Stores the note and tracks it at once. Returns a function that ends the attempt, committed or not. */
   #note(tx: Tx, id: string, note: UnconfirmedKeyNote): () => void {
     const { clock } = this.#deps.env;
-    const entry = this.#unconfirmed.get(id) ?? {
+    const entry = this.#unconfirmed.getOrInsertComputed(id, () => ({
       note,
       index: undefined,
       writers: 0,
       since: 0,
       holders: new Set(),
-    };
-    this.#unconfirmed.set(id, entry);
+    }));
     entry.writers += 1;
     entry.since = clock.monotonic();
     putNote(tx, id, note);

@@ -193,8 +193,7 @@ export class WriteGuard {
       );
     }
     if (this.shortage(demands) !== undefined) {
-      const since = this.#shortSince.get(wanted) ?? clock.monotonic();
-      this.#shortSince.set(wanted, since);
+      const since = this.#shortSince.getOrInsertComputed(wanted, () => clock.monotonic());
       if (this.isRegaining()) await this.#untilWitnessed(() => this.mayWrite());
       const patienceMs = this.#isPrimary() ? since + RECONNECT_GRACE_MS - clock.monotonic() : 0;
       await this.#waiters.until(() => this.shortage(demands) === undefined, patienceMs);

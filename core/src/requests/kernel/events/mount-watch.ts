@@ -104,9 +104,7 @@ export class MountWatch {
   /** Returns the mount with this prefix, or undefined unless this cluster serves it now. */
   find(prefix: string): Promise<MountEntry | undefined> {
     if (this.#found.size > REMEMBERED_MAX) this.#found.clear();
-    const found = this.#found.get(prefix) ?? this.#lookUp(prefix);
-    this.#found.set(prefix, found);
-    return found;
+    return this.#found.getOrInsertComputed(prefix, () => this.#lookUp(prefix));
   }
 
   /**

@@ -21,8 +21,7 @@ export class PathIndex<T> {
     for (const name of namesOf(pattern)) {
       if (name.startsWith('*')) node.longestGlob = Math.max(node.longestGlob, name.length - 1);
       node.children ??= new Map();
-      const child = node.children.get(name) ?? { longestGlob: -1 };
-      node.children.set(name, child);
+      const child = node.children.getOrInsertComputed(name, () => ({ longestGlob: -1 }));
       node = child;
     }
     node.members = (node.members ?? new Set<T>()).add(member);

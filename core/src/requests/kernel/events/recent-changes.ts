@@ -90,8 +90,7 @@ export class RecentChanges {
   #noteWrite({ key, value }: Op, index: number): void {
     const prefix = ENGINE_PREFIX_PATTERN.exec(key)?.[0];
     if (prefix === undefined) return;
-    const keys = this.#written.get(prefix) ?? new Map<string, number>();
-    this.#written.set(prefix, keys);
+    const keys = this.#written.getOrInsertComputed(prefix, () => new Map());
     if (value === undefined) keys.delete(key.slice(prefix.length));
     else keys.set(key.slice(prefix.length), index);
   }

@@ -94,11 +94,13 @@ export function createRouter(routes: readonly Route[]): Router {
     const { backend, path } = pattern.route.endpoint;
     assert(!seen.has(`${backend}:${path}`), `declared twice: ${backend} ${path}`);
     seen.add(`${backend}:${path}`);
-    const table = byBackend.get(backend) ?? { byFirst: new Map<string, Pattern[]>(), open: [] };
-    byBackend.set(backend, table);
+    const table = byBackend.getOrInsertComputed(backend, () => ({
+      byFirst: new Map<string, Pattern[]>(),
+      open: [],
+    }));
     const first = pattern.segments[0];
     if (first?.kind === 'literal') {
-      table.byFirst.set(first.text, [...(table.byFirst.get(first.text) ?? []), pattern]);
+      table.byFirst.getOrInsert(first.text, []).push(pattern);
     } else {
       table.open.push(pattern);
     }

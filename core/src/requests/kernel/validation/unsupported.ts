@@ -30,14 +30,11 @@ function itemsOf(value: unknown): readonly unknown[] {
 }
 
 function refusedAt(endpoint: Endpoint): readonly Refused[] {
-  let refused = REFUSED.get(endpoint);
-  if (refused === undefined) {
-    refused = [...unsupportedAt(endpoint)]
+  return REFUSED.getOrInsertComputed(endpoint, () =>
+    [...unsupportedAt(endpoint)]
       .filter(([, row]) => row.kind !== 'harmless')
-      .map(([name, row]) => ({ row, name, path: name.split('.') }));
-    REFUSED.set(endpoint, refused);
-  }
-  return refused;
+      .map(([name, row]) => ({ row, name, path: name.split('.') })),
+  );
 }
 
 function unsupported(name: string, { reason }: UnsupportedFields): Error {

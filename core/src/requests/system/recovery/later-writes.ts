@@ -405,9 +405,7 @@ export class LaterWrites {
     if (tracked === undefined || !mayRevoke(tracked.past, familyOf(tracked.keys, below))) return undefined;
     return (value, index) => {
       this.#checkSizeLimit();
-      const known = tracked.stranded.get(below) ?? [];
-      known.push({ index, value, isStranded: true });
-      tracked.stranded.set(below, known);
+      tracked.stranded.getOrInsert(below, []).push({ index, value, isStranded: true });
       this.#bytes += WRITE_BYTES + (value?.length ?? 0);
     };
   }

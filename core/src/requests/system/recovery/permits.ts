@@ -176,9 +176,7 @@ export class Permits {
 
   /** The rules for the paths in a folder, which is relative to the root namespace and need not exist. */
   below(folder: string): Promise<Acl> {
-    const known = this.#acls.get(folder) ?? rulesBelow(this.#core, this.#caller, folder);
-    this.#acls.set(folder, known);
-    return known;
+    return this.#acls.getOrInsertComputed(folder, () => rulesBelow(this.#core, this.#caller, folder));
   }
 
   async #checkAcl(at: PolicyPath, check: (acl: Acl, path: AccessPath) => boolean): Promise<boolean> {

@@ -20,8 +20,7 @@ export function credentialsOfHeader(values: readonly string[]): Credentials {
     const method = lowerUuid((colon < 0 ? item : item.slice(0, colon)).trim());
     if (method === '') throw malformedHeader('missing method name or ID');
     if (colon === item.length - 1) throw malformedHeader('missing method value');
-    const passcodes = credentials.get(method) ?? [];
-    credentials.set(method, passcodes);
+    const passcodes = credentials.getOrInsert(method, []);
     if (colon >= 0) passcodes.push(item.slice(colon + 1).trim());
   }
   return credentials;

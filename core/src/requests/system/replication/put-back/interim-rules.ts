@@ -21,8 +21,7 @@ export class InterimRules {
     if (owner === undefined || record === undefined || ruling.way !== 'rows') return;
     const { kind } = ruling.rule;
     if (kind !== 'policy' && !governsLogin(owner.mount, kind)) return;
-    const first = this.#firsts.get(ruling.id) ?? record.index;
-    this.#firsts.set(ruling.id, first);
+    const first = this.#firsts.getOrInsertComputed(ruling.id, () => record.index);
     if (first === record.index) return;
     this.#from = Math.min(this.#from, first);
     this.#until = record.index;

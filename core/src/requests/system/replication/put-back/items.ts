@@ -92,8 +92,7 @@ export class ItemChanges {
     if (entry === undefined || isLarge) return;
     const [old, now] = [this.#rule.items(before, change.key), this.#rule.items(change.value, change.key)];
     for (const id of new Set([...old.keys(), ...now.keys()])) {
-      if (!this.#same(old.get(id), now.get(id)))
-        this.#changedIn.set(id, [...(this.#changedIn.get(id) ?? []), moment]);
+      if (!this.#same(old.get(id), now.get(id))) this.#changedIn.getOrInsert(id, []).push(moment);
     }
   }
 

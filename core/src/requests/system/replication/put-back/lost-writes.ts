@@ -145,9 +145,7 @@ export async function lostWrites(
   const drafts = new Map<string, Draft>();
   const related = new Map<MountEntry['uuid'], RelatedRows>();
   const relatedOf = (uuid: string) => {
-    const rows = related.get(uuid) ?? new RelatedRows();
-    related.set(uuid, rows);
-    return rows;
+    return related.getOrInsertComputed(uuid, () => new RelatedRows());
   };
   for (const change of changes) {
     const { owner, key, value } = change;
@@ -156,8 +154,7 @@ export async function lostWrites(
     lostMountWriteOf(owner, ruling)?.changes.push({ ...change, key: keyOfOwner(owner, key) });
     if (isOwnWrite(ruling, change)) {
       const { id, path, rule } = ruling;
-      const draft = drafts.get(id) ?? { id, path, owner, how: rule, changes: [] };
-      drafts.set(id, draft);
+      const draft = drafts.getOrInsertComputed(id, () => ({ id, path, owner, how: rule, changes: [] }));
       draft.changes.push(change);
     }
     await pace();

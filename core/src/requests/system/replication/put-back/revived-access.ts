@@ -382,7 +382,5 @@ function callerAt({ store, memory, env }: Core, token: TokenEntry, namespace: Na
 
 /** The value that `known` has for `name`, which is created on first use. */
 export function cached<T>(known: Map<string, T>, name: string, create: () => T): T {
-  const value = known.get(name) ?? create();
-  known.set(name, value);
-  return value;
+  return known.getOrInsertComputed(name, () => create());
 }

@@ -15,8 +15,11 @@ export class SkippedChanges {
 
   count({ kind, reason }: { readonly kind: string; readonly reason: string }, path: string): void {
     if (reason === '') return;
-    const row = this.#byReason.get(reason) ?? { kind, changes: 0, paths: new Map<string, number>() };
-    this.#byReason.set(reason, row);
+    const row = this.#byReason.getOrInsertComputed(reason, () => ({
+      kind,
+      changes: 0,
+      paths: new Map<string, number>(),
+    }));
     row.changes += 1;
     if (row.paths.size < PATHS_MAX || row.paths.has(path))
       row.paths.set(path, 1 + (row.paths.get(path) ?? 0));
