@@ -1,5 +1,6 @@
 /** The AppRole auth method: machines log in with a role ID and a secret ID. */
 import { declare, type Field } from '../endpoint.ts';
+import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
 
@@ -8,21 +9,6 @@ const ROLE_NAME = {
   in: 'path',
   compared: 'caseless',
   description: 'Name of the role; names are lowercased.',
-} as const satisfies Field;
-
-const OLD_POLICIES = {
-  type: 'list',
-  compared: 'policy',
-  description: 'Old name of token_policies.',
-  sameAs: 'token_policies',
-  deprecated: true,
-} as const satisfies Field;
-
-const OLD_PERIOD = {
-  type: 'duration',
-  description: 'Old name of token_period.',
-  sameAs: 'token_period',
-  deprecated: true,
 } as const satisfies Field;
 
 /** A role's settings for its logins and secret IDs. */
@@ -120,8 +106,8 @@ revoke those of all roles.`,
       description: 'Whether secret IDs stay on this cluster and its DR secondaries. Only for a new role.',
     },
     ...TOKEN_FIELDS,
-    policies: OLD_POLICIES,
-    period: OLD_PERIOD,
+    policies: OLD_TOKEN_FIELDS.policies,
+    period: OLD_TOKEN_FIELDS.period,
   },
   operations: {
     read: { summary: 'Show a role.', access: 'token' },
@@ -150,7 +136,11 @@ export const approlePolicies = declare({
   path: 'role/{role_name}/policies',
   synopsis: 'The policies of a role.',
   description: 'Shows, sets or clears the policies of tokens that later logins get.',
-  fields: { role_name: ROLE_NAME, token_policies: TOKEN_FIELDS.token_policies, policies: OLD_POLICIES },
+  fields: {
+    role_name: ROLE_NAME,
+    token_policies: TOKEN_FIELDS.token_policies,
+    policies: OLD_TOKEN_FIELDS.policies,
+  },
   operations: {
     read: { summary: 'Show the policies of a role.', access: 'token' },
     update: { summary: 'Set the policies of a role.', access: 'token', status: 204 },
@@ -163,7 +153,7 @@ export const approlePeriod = declare({
   path: 'role/{role_name}/period',
   synopsis: 'The period of tokens of a role.',
   description: 'Shows, sets or clears the period. Existing tokens use it when they are renewed.',
-  fields: { role_name: ROLE_NAME, token_period: TOKEN_FIELDS.token_period, period: OLD_PERIOD },
+  fields: { role_name: ROLE_NAME, token_period: TOKEN_FIELDS.token_period, period: OLD_TOKEN_FIELDS.period },
   operations: {
     read: { summary: 'Show the period of a role.', access: 'token' },
     update: { summary: 'Set the period of a role.', access: 'token', status: 204 },

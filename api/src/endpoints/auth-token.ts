@@ -1,5 +1,6 @@
 /** auth/token: creating, looking up, renewing and revoking tokens. */
 import { declare, type Field } from '../endpoint.ts';
+import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 
 const TOKEN_IN_BODY = {
@@ -294,24 +295,14 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
     token_num_uses: { type: 'int', description: 'Use limit of its tokens; 0 is unlimited.' },
     token_no_default_policy: { type: 'bool', description: 'Does not attach the "default" policy.' },
     token_bound_cidrs: { type: 'list', description: 'CIDR blocks its tokens can be used from.' },
-    period: {
-      type: 'duration',
-      description: 'Old name of token_period.',
-      sameAs: 'token_period',
-      deprecated: true,
-    },
+    period: OLD_TOKEN_FIELDS.period,
     explicit_max_ttl: {
       type: 'duration',
       description: 'Old name of token_explicit_max_ttl.',
       sameAs: 'token_explicit_max_ttl',
       deprecated: true,
     },
-    bound_cidrs: {
-      type: 'list',
-      description: 'Old name of token_bound_cidrs.',
-      sameAs: 'token_bound_cidrs',
-      deprecated: true,
-    },
+    bound_cidrs: OLD_TOKEN_FIELDS.bound_cidrs,
   },
   operations: {
     read: { summary: 'Show a role.', access: 'token' },

@@ -1,5 +1,6 @@
 /** The cert auth method: login with a TLS client certificate. */
 import { declare } from '../endpoint.ts';
+import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
 
@@ -117,38 +118,17 @@ one must match; "*" is a wildcard.`,
       description: 'Display name of the tokens; the name of the role when empty.',
     },
     ...TOKEN_FIELDS,
-    policies: {
-      type: 'list',
-      compared: 'policy',
-      description: 'Old name of token_policies.',
-      sameAs: 'token_policies',
-      deprecated: true,
-    },
+    policies: OLD_TOKEN_FIELDS.policies,
     lease: {
       type: 'int',
       description: 'Old name of token_ttl, in seconds.',
       sameAs: 'token_ttl',
       deprecated: true,
     },
-    ttl: { type: 'duration', description: 'Old name of token_ttl.', sameAs: 'token_ttl', deprecated: true },
-    max_ttl: {
-      type: 'duration',
-      description: 'Old name of token_max_ttl.',
-      sameAs: 'token_max_ttl',
-      deprecated: true,
-    },
-    period: {
-      type: 'duration',
-      description: 'Old name of token_period.',
-      sameAs: 'token_period',
-      deprecated: true,
-    },
-    bound_cidrs: {
-      type: 'list',
-      description: 'Old name of token_bound_cidrs.',
-      sameAs: 'token_bound_cidrs',
-      deprecated: true,
-    },
+    ttl: OLD_TOKEN_FIELDS.ttl,
+    max_ttl: OLD_TOKEN_FIELDS.max_ttl,
+    period: OLD_TOKEN_FIELDS.period,
+    bound_cidrs: OLD_TOKEN_FIELDS.bound_cidrs,
   },
   operations: {
     read: { summary: 'Show a role.', access: 'token' },

@@ -1,5 +1,6 @@
 /** Logging in with a user name and a password. */
 import { declare, type Field } from '../endpoint.ts';
+import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
 
@@ -44,26 +45,10 @@ Deleting a user does not revoke the tokens it has: revoke the prefix auth/<mount
     username: USERNAME,
     ...PASSWORD,
     ...TOKEN_FIELDS,
-    policies: {
-      type: 'list',
-      compared: 'policy',
-      description: 'Old name of token_policies.',
-      sameAs: 'token_policies',
-      deprecated: true,
-    },
-    ttl: { type: 'duration', description: 'Old name of token_ttl.', sameAs: 'token_ttl', deprecated: true },
-    max_ttl: {
-      type: 'duration',
-      description: 'Old name of token_max_ttl.',
-      sameAs: 'token_max_ttl',
-      deprecated: true,
-    },
-    bound_cidrs: {
-      type: 'list',
-      description: 'Old name of token_bound_cidrs.',
-      sameAs: 'token_bound_cidrs',
-      deprecated: true,
-    },
+    policies: OLD_TOKEN_FIELDS.policies,
+    ttl: OLD_TOKEN_FIELDS.ttl,
+    max_ttl: OLD_TOKEN_FIELDS.max_ttl,
+    bound_cidrs: OLD_TOKEN_FIELDS.bound_cidrs,
   },
   operations: {
     read: { summary: 'Show a user.', access: 'token' },
@@ -89,13 +74,7 @@ export const userpassPolicies = declare({
   fields: {
     username: USERNAME,
     token_policies: TOKEN_FIELDS.token_policies,
-    policies: {
-      type: 'list',
-      compared: 'policy',
-      description: 'Old name of token_policies.',
-      sameAs: 'token_policies',
-      deprecated: true,
-    },
+    policies: OLD_TOKEN_FIELDS.policies,
   },
   operations: { update: { summary: 'Set the policies of a user.', access: 'token', status: 204 } },
 });

@@ -6,6 +6,7 @@
 import { mkdtemp, readdir, rm, statfs } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { codeOf } from '@holdfast/api/values';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
 import type { Log } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -91,6 +92,6 @@ function isOfEndedProcess(name: string): boolean {
     process.kill(pid, 0);
     return pid === process.pid;
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'ESRCH';
+    return codeOf(error) === 'ESRCH';
   }
 }

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { ConfigError, Findings } from '../config/findings.ts';
 import { LAYOUT } from './layout.ts';
 
@@ -46,7 +46,7 @@ export class Draft {
     try {
       return readFileSync(join(this.folder, path));
     } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+      if (codeOf(error) === 'ENOENT') return undefined;
       throw this.refusal(path, `cannot be read: ${messageOf(error)}`);
     }
   }

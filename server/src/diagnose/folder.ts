@@ -1,12 +1,11 @@
 /** Checks of `operator diagnose` for the storage directory: permissions and free space. */
 import { access, constants, lstat, mkdtemp, readdir, readlink, rmdir, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { exists } from '../raft/member/directory.ts';
 import { STORE_FOLDERS } from '../storage/embedded.ts';
 import { sizesFor } from '../storage/free-space.ts';
-import { codeOf } from '../storage/level-files.ts';
 import { MEMBER_FOLDER } from '../storage/open-storage.ts';
 import type { Check } from './check.ts';
 

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { lstat, realpath } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { basename, join } from 'node:path';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { CLUSTER_PORT, distinctSockets, hostPortText, parseHostPort } from '../config/address.ts';
 import type { Endpoint } from '../config/listener-stanza.ts';
 import type { ServerConfig } from '../config/server-config.ts';
@@ -11,7 +11,6 @@ import type { StorageConfig } from '../config/storage-stanza.ts';
 import { bind } from '../http/listener.ts';
 import { holderOf, listeningProcess } from '../process/port-owner.ts';
 import { DATABASE_FOLDER } from '../storage/embedded.ts';
-import { codeOf } from '../storage/level-files.ts';
 import { checkListenerTls } from './certificates.ts';
 import type { Check } from './check.ts';
 

@@ -3,9 +3,9 @@ import { constants, copyFile, mkdir, mkdtempDisposable, readdir, stat, statfs } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { codeOf } from '@holdfast/api/values';
 import { STORE_FOLDERS } from '../storage/embedded.ts';
 import { SPARE_FILE } from '../storage/free-space.ts';
-import { codeOf } from '../storage/level-files.ts';
 
 export type StoreCopy = AsyncDisposable & { readonly path: string };
 

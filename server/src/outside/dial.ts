@@ -8,7 +8,7 @@
  */
 import type { LookupFunction, OnReadOpts, Socket } from 'node:net';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import type { Signal } from '@holdfast/core/base/env';
 import { RecentlyUsed } from '@holdfast/core/base/recently-used';
 import { SingleFlight } from '@holdfast/core/base/single-flight';
@@ -272,8 +272,4 @@ function reached<S extends Socket>(socket: S, event: 'connect' | 'secureConnect'
     socket.once('error', reject).once('close', closed);
     socket.once(event, () => resolve(socket.off('error', reject).off('close', closed)));
   });
-}
-
-function codeOf(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
 }

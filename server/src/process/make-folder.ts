@@ -5,10 +5,7 @@
 import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-
-function codeOf(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
-}
+import { codeOf } from '@holdfast/api/values';
 
 /** Creates `path` and its missing parents with `mode`. Throws the file system's error. */
 export async function makeFolder(path: string, mode: number): Promise<void> {

@@ -30,7 +30,8 @@ export function cgroupLimits(read: (path: string) => string): readonly number[] 
   });
 }
 
-function readOrEmpty(path: string): string {
+/** Reads a file of /proc or /sys. */
+export function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'latin1');
   } catch {

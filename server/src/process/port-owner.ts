@@ -1,5 +1,6 @@
 /** Finds the process that listens on a port, for the error message of a server that cannot bind it. */
-import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { readdirSync, readlinkSync, statSync } from 'node:fs';
+import { readOrEmpty } from './memory-limit.ts';
 
 export type Holder = { readonly id: string; readonly name: string; readonly files: readonly string[] };
 
@@ -15,7 +16,7 @@ export function portOwner(host: string, port: number): string | undefined {
 /** Like `portOwner`, with the files that the process has open. */
 export function listeningProcess(host: string, port: number): Holder | undefined {
   const sockets = new Set(
-    ['tcp', 'tcp6'].flatMap((table) => socketsOn(host, port, read(`/proc/net/${table}`))),
+    ['tcp', 'tcp6'].flatMap((table) => socketsOn(host, port, readOrEmpty(`/proc/net/${table}`))),
   );
   return sockets.size === 0 ? undefined : holderOf(sockets);
 }
@@ -26,7 +27,7 @@ export function holderOf(wanted: ReadonlySet<string>): Holder | undefined {
     const folder = `/proc/${process}/fd`;
     const files = list(folder).map((file) => target(`${folder}/${file}`));
     if (files.some((file) => wanted.has(file) && isSameFile(process, file)))
-      return { id: process, name: read(`/proc/${process}/comm`).trim(), files };
+      return { id: process, name: readOrEmpty(`/proc/${process}/comm`).trim(), files };
   }
   return undefined;
 }
@@ -58,14 +59,6 @@ function collides(host: string, listed: string): boolean {
   const wanted = /^(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(host)?.slice(1).reverse();
   if (wanted === undefined || host === '0.0.0.0' || /^0+$/.test(listed)) return true;
   return listed === wanted.map((byte) => Number(byte).toString(16).toUpperCase().padStart(2, '0')).join('');
-}
-
-function read(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
 }
 
 function list(path: string): readonly string[] {

@@ -6,6 +6,7 @@ import { open as openDescriptor } from 'node:fs';
 import { link, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { codeOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { LostFile, type Table, type Volume, type VolumeFile } from '@holdfast/core/storage/engine/volume';
@@ -15,7 +16,7 @@ import { DiskFile, readError, writeError } from './disk-file.ts';
 import { diskBytes, type SpareFile, sizesFor, transientDiskProblem } from './free-space.ts';
 import { openLevelTable } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';
-import { codeOf, syncPath } from './level-files.ts';
+import { syncPath } from './level-files.ts';
 
 export async function openDiskVolume(location: string, spare: SpareFile): Promise<Volume> {
   return new DiskVolume(location, sizesFor(await diskBytes(location)).table, spare);

@@ -5,11 +5,10 @@
  */
 import { open, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { LostFile } from '@holdfast/core/storage/engine/volume';
 import { manifestName } from './level-checkpoint.ts';
-import { codeOf } from './level-files.ts';
 import { type Manifest, readManifest, type TableFile, tableName } from './level-manifest.ts';
 import { findFatalBlock } from './level-table.ts';
 

@@ -4,6 +4,7 @@
  */
 import { link, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { codeOf } from '@holdfast/api/values';
 import { type FileSize, LostFile } from '@holdfast/core/storage/engine/volume';
 import { readManifest, tableName } from './level-manifest.ts';
 
@@ -27,7 +28,7 @@ export async function linkDatabase(
       return await linkFiles(from, to, linkFile);
     } catch (error) {
       await rm(to, { recursive: true, force: true });
-      const isGone = error instanceof Error && 'code' in error && error.code === 'ENOENT';
+      const isGone = codeOf(error) === 'ENOENT';
       if (!isGone || attempt === ATTEMPTS_MAX) throw error;
     }
   }

@@ -2,7 +2,7 @@
 
 import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { LostFile } from '@holdfast/core/storage/engine/volume';
 import { ClassicLevel } from 'classic-level';
@@ -158,8 +158,4 @@ async function ownerHint(path: string, error: unknown): Promise<string> {
 
 export function causeOf(error: unknown): unknown {
   return error instanceof Error ? (error.cause ?? error) : error;
-}
-
-export function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }

@@ -5,12 +5,13 @@
  * does not know of that memory: a scan of 150 MB held 380 MB, and one pause freed them all. So steps are small, and the last is
  * empty.
  */
+import { codeOf } from '@holdfast/api/values';
 import { EMPTY } from '@holdfast/core/base/bytes';
 import { type Entry, type Key, keyAfter, type Range } from '@holdfast/core/storage/engine/engine';
 import { compareKeys } from '@holdfast/core/storage/engine/key-order';
 import { plain } from '../crypto/symmetric.ts';
 import type { KnownSpans, Span } from './known-spans.ts';
-import { codeOf, type Database, LAST_KEY } from './level-files.ts';
+import { type Database, LAST_KEY } from './level-files.ts';
 
 const STEP_BYTES: number = 1024 * 1024;
 /** Most ranges without a bound of bytes end within the first step. */

@@ -37,7 +37,7 @@ const IDENTITIES = /\barn:[^\s"']+|\bA[KS]IA[A-Z\d]+|[\w.+-]{1,64}@[\w.-]+|(?<=\
  * user names, key IDs and other identities in `message` with "[redacted]".
  */
 function withoutIdentities(message: string, config: WitnessConfig): string {
-  const names = namesIn(config).flatMap((name) => name?.replace(/\W/g, '\\$&') || []);
+  const names = namesIn(config).flatMap((name) => (name ? RegExp.escape(name) : []));
   const patterns = [IDENTITIES, ...names.map((name) => new RegExp(`(?<!\\w)${name}(?!\\w)`, 'g'))];
   return patterns.reduce((text, pattern) => text.replace(pattern, '[redacted]'), message);
 }

@@ -3,19 +3,21 @@ import { type ReactNode, useState } from 'react';
 import { findOuterWhitespace } from './pasted.ts';
 
 /**
- * Returns a replacement for `onChange`, and the note to show below the input. Only values that arrive whole (stored, pasted, or
- * autofilled) are checked, because typing leaves a trailing blank between two words.
+ * Returns a replacement for `onChange`, and the note to show below the input. A value is not checked while the user only types
+ * it, because typing leaves a trailing blank between two words. One that was stored, pasted or autofilled is, also after edits.
  */
 export function useWhitespaceNote(
   value: string,
   onChange: (value: string) => void,
 ): readonly [(value: string) => void, ReactNode] {
-  const [cameAtOnce, setCameAtOnce] = useState(false);
-  const [typed, setTyped] = useState<string>();
-  const edge = cameAtOnce || value !== typed ? findOuterWhitespace(value) : undefined;
+  const [lastInput, setLastInput] = useState<string>();
+  const [staysChecked, setStaysChecked] = useState(false);
+  const isFromElsewhere = value !== lastInput;
+  const edge = isFromElsewhere || staysChecked ? findOuterWhitespace(value) : undefined;
   const change = (next: string): void => {
-    if (next.length - value.length > 1 || edge !== undefined) setCameAtOnce(true);
-    setTyped(next);
+    const isPaste = next.length > value.length + 1;
+    if (isPaste || edge !== undefined) setStaysChecked(true);
+    setLastInput(next);
     onChange(next);
   };
   const note = edge !== undefined && (

@@ -84,6 +84,31 @@ export function mountOptions(values: Configuration): Tree {
   return options.size === 0 ? null : options;
 }
 
+/** Builds the request body that enables a mount. `own` are the settings that differ between engines and auth methods. */
+export function enableBody(
+  type: string,
+  values: Configuration & FlagValues<typeof enableFlags>,
+  given: ReadonlySet<string>,
+  own: Struct,
+): Struct {
+  return {
+    type,
+    description: values.description,
+    config: {
+      options: null,
+      default_lease_ttl: durationText(values['default-lease-ttl']),
+      max_lease_ttl: durationText(values['max-lease-ttl']),
+      ...own,
+      ...(values['identity-token-key'] === '' ? {} : { identity_token_key: values['identity-token-key'] }),
+      ...givenConfiguration(values, given),
+    },
+    local: values.local,
+    seal_wrap: values['seal-wrap'],
+    external_entropy_access: values['external-entropy-access'],
+    options: mountOptions(values),
+  };
+}
+
 /** Builds the request body for a mount's `tune` endpoint from the flags. */
 export function tuneBody(values: Configuration, given: ReadonlySet<string>): Struct {
   return {

@@ -7,14 +7,13 @@ import type { Client } from '../../client/client.ts';
 import { type BaseCall, type Call, command, type ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
-import { askHidden } from '../../input/hidden.ts';
 import { goValue } from '../../output/go-format.ts';
 import { printData, printTree } from '../../output/print.ts';
 import { columns } from '../../output/table.ts';
 import { numberOf, type Struct, type TreeMap, textOf } from '../../output/tree.ts';
 import { wrap } from '../../output/wrap.ts';
 import { whyEnded } from './ended.ts';
-import { type KeyName, keyNameOf } from './key-name.ts';
+import { askForKey, keyNameOf } from './key-name.ts';
 import { decodeLegacy, decodeModern, isLegacyPair, newOtp } from './operation-token.ts';
 import { pgpKey } from './pgp.ts';
 
@@ -191,28 +190,13 @@ async function provide(call: RootCall, argument: string): Promise<ExitCode> {
   const asked = argument === '';
   const nonce = asked ? textOf(attempt.get('nonce')) : call.flags.nonce;
   const key = asked
-    ? await askForKey(call, nonce, keyNameOf(attempt))
+    ? await askForKey(call, `Operation nonce: ${nonce}`, keyNameOf(attempt))
     : argument === '-'
       ? await keyOfStdin(call)
       : argument;
   if (nonce === '') throw new Failure(1, 'Missing nonce value: specify it via the -nonce flag');
   const updated = client.json('PUT', `${pathOf(call)}/update`, { body: { key, nonce } });
   return printAttempt(call, await orFail(`Error posting ${keyNameOf(attempt).words}`, updated));
-}
-
-async function askForKey(call: RootCall, nonce: string, name: KeyName): Promise<string> {
-  if (call.nonInteractive) {
-    const text =
-      'Refusing to read from stdin with -non-interactive specified; specify nonce via the -nonce flag';
-    throw new Failure(1, wrap(text));
-  }
-  call.terminal.write(`Operation nonce: ${nonce}\n`);
-  return askHidden(call.host, {
-    text: `${name.title} (will be hidden): `,
-    to: 'stdout',
-    what: `the ${name.words}`,
-    instead: 'If you want to pipe the value, pass "-" as the argument to read from stdin.',
-  });
 }
 
 async function keyOfStdin(call: RootCall): Promise<string> {

@@ -8,14 +8,13 @@ import { parseSecret } from '../../client/secret.ts';
 import { type Call, command, type ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
-import { askHidden } from '../../input/hidden.ts';
 import { goValue } from '../../output/go-format.ts';
 import { printData, printTree } from '../../output/print.ts';
 import { table } from '../../output/table.ts';
 import { numberOf, type Struct, type TreeMap, textOf, textsOf } from '../../output/tree.ts';
 import { wrap } from '../../output/wrap.ts';
 import { whyEnded } from './ended.ts';
-import { type KeyName, keyNameOf, RECOVERY_KEY } from './key-name.ts';
+import { askForKey, type KeyName, keyNameOf, RECOVERY_KEY } from './key-name.ts';
 import { pgpKeys } from './pgp.ts';
 
 const rekeyFlags = flags({
@@ -211,7 +210,7 @@ async function provide(call: RekeyCall, client: Client, base: string, argument: 
   const asked = argument === '';
   const nonce = asked ? textOf(status.get('nonce')) : call.flags.nonce;
   const key = asked
-    ? await askForKey(call, nonce, nameOf(call, status))
+    ? await askForKey(call, `Rekey operation nonce: ${nonce}`, nameOf(call, status))
     : argument === '-'
       ? (await call.host.stdin.readAll()).trim()
       : argument;
@@ -234,22 +233,6 @@ async function provide(call: RekeyCall, client: Client, base: string, argument: 
   }
   printWarnings(call, response);
   return 0;
-}
-
-async function askForKey(call: RekeyCall, nonce: string, name: KeyName): Promise<string> {
-  if (call.nonInteractive) {
-    throw new Failure(
-      1,
-      wrap('Refusing to read from stdin with -non-interactive specified; specify nonce via the -nonce flag'),
-    );
-  }
-  call.terminal.write(`Rekey operation nonce: ${nonce}\n`);
-  return askHidden(call.host, {
-    text: `${name.title} (will be hidden): `,
-    to: 'stdout',
-    what: `the ${name.words}`,
-    instead: 'If you want to pipe the value, pass "-" as the argument to read from stdin.',
-  });
 }
 
 function printNewKeys(call: RekeyCall, status: TreeMap, response: TreeMap): void {

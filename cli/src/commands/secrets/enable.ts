@@ -3,14 +3,8 @@ import { exactly } from '../../arguments.ts';
 import { withTrailingSlash } from '../../client/address.ts';
 import { command } from '../../command.ts';
 import { orFail } from '../../failure.ts';
-import { durationText } from '../../flags/duration.ts';
 import { flags } from '../../flags/flag.ts';
-import {
-  configurationFlags,
-  enableFlags,
-  givenConfiguration,
-  mountOptions,
-} from '../mounts/configuration.ts';
+import { configurationFlags, enableBody, enableFlags } from '../mounts/configuration.ts';
 
 export const secretsEnable = command({
   name: 'secrets enable',
@@ -41,22 +35,7 @@ Usage: {program} secrets enable [options] TYPE
     const client = await call.connect();
     const type = named === 'plugin' ? given['plugin-name'] : named;
     const path = withTrailingSlash(given.path || type);
-    const body = {
-      type,
-      description: given.description,
-      config: {
-        options: null,
-        default_lease_ttl: durationText(given['default-lease-ttl']),
-        max_lease_ttl: durationText(given['max-lease-ttl']),
-        force_no_cache: given['force-no-cache'],
-        ...(given['identity-token-key'] === '' ? {} : { identity_token_key: given['identity-token-key'] }),
-        ...givenConfiguration(given, call.given),
-      },
-      local: given.local,
-      seal_wrap: given['seal-wrap'],
-      external_entropy_access: given['external-entropy-access'],
-      options: mountOptions(given),
-    };
+    const body = enableBody(type, given, call.given, { force_no_cache: given['force-no-cache'] });
     await orFail('Error enabling', client.request('POST', `sys/mounts/${path}`, { body }));
     const version = given['plugin-version'] === '' ? '' : ` version ${given['plugin-version']}`;
     call.terminal.output(`Success! Enabled the ${type} secrets engine${version} at: ${path}`);

@@ -13,6 +13,7 @@ import {
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  RESTRICTS,
 } from '../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan, type Task } from './agenda.ts';
@@ -43,7 +44,7 @@ export async function adoptSeed({ view, env, related }: PutBackContext): Promise
 
 /**
  * Returns the put-back rule for one kind of document with a password. A lost write to a document that still exists here may have
- * removed access. `restrictions` then reports the whole write (`[{}]`).
+ * removed access. `restrictions` then reports the whole write.
  */
 export function passwordPutBack(holder: Holder): PutBack {
   const { kind, task, stored, path, rotationPath } = holder;
@@ -64,7 +65,9 @@ export function passwordPutBack(holder: Holder): PutBack {
     plan: (at, rows) => planOf(at, rows, holder, nameIn(rows)),
     otherwise: 'These are passwords of connections or static roles that this cluster has deleted.',
     restrictions: async ({ view }, rows) =>
-      rows.has(stored + nameIn(rows)) && (await view.get(stored + nameIn(rows))) !== undefined ? [{}] : [],
+      rows.has(stored + nameIn(rows)) && (await view.get(stored + nameIn(rows))) !== undefined
+        ? [RESTRICTS]
+        : [],
   };
 }
 

@@ -79,7 +79,7 @@ function renewedGroups(
   const earlier = new Set(before.map(({ name }) => folded(name)));
   const names = returned.filter((name) => held.has(folded(name)) || !earlier.has(folded(name)));
   const named = new Set(names.map(folded));
-  return named.size === held.size && [...named].every((name) => held.has(name)) ? undefined : names;
+  return named.size === held.size && named.isSubsetOf(held) ? undefined : names;
 }
 
 function renew(

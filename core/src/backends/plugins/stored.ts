@@ -2,7 +2,7 @@
  * The data that leases and tokens store for their plugin (docs/formats/plugins.md). It has the form in which Vault stores it, so
  * those that Vault issued need no conversion.
  */
-import { isObject } from '@holdfast/api/values';
+import { isObject, objectOf } from '@holdfast/api/values';
 import { DURATION_MS_MAX } from '../../base/limits.ts';
 import type {
   PluginAlias,
@@ -113,10 +113,6 @@ function msOf(ns: unknown): number {
 
 function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
-}
-
-function objectOf(value: unknown): Json {
-  return isObject(value) ? value : {};
 }
 
 function labelsOf(value: unknown): PluginLabels {

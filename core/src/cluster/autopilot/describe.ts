@@ -23,8 +23,10 @@ import {
 } from './health.ts';
 import { runsTarget, type Upgrade, upgradeStatus } from './upgrade.ts';
 
+type Servers = readonly ServerHealth[];
+
 export type AutopilotState = {
-  readonly servers: readonly ServerHealth[];
+  readonly servers: Servers;
   readonly settings: AutopilotSettings;
   readonly upgrade: Upgrade;
 };
@@ -33,27 +35,29 @@ export function describeState(state: AutopilotState, apiLevel: string): RaftStat
   const { upgrade } = state;
   const servers = state.servers.toSorted((one, other) => Number(other.leader) - Number(one.leader));
   const zoned = servers.filter(({ zone, nonVoter }) => zone !== '' && !nonVoter);
-  const zones = [...Map.groupBy(zoned, ({ zone }) => zone)];
-  const byZone = <T>(describe: (members: readonly ServerHealth[]) => T) =>
-    zones.length > 0 && {
-      redundancy_zones: Object.fromEntries(zones.map(([name, members]) => [name, describe(members)])),
-    };
+  const zones = Map.groupBy(zoned, ({ zone }) => zone);
+  const byVersion = (members: Servers) =>
+    describeEach(
+      Map.groupBy(members, (one) => versionGroupOf(one, upgrade)),
+      idsOf,
+    );
+  const readReplicas = servers.filter(isReadReplica);
   return {
     healthy: servers.every(isHealthy),
     failure_tolerance: failureTolerance(servers),
     optimistic_failure_tolerance: optimisticFailureTolerance(servers),
     leader: servers.find(({ leader }) => leader)?.id ?? '',
-    voters: servers.filter(({ voter }) => voter).map(({ id }) => id),
-    ...listed('non_voters', servers.filter(isReadReplica)),
+    voters: idsOf(servers.filter(({ voter }) => voter)),
+    ...(readReplicas.length > 0 && { non_voters: idsOf(readReplicas) }),
     servers: Object.fromEntries(
       servers.map((server) => [server.id, describeServer(server, { ...state, servers }, apiLevel)]),
     ),
-    ...byZone(describeZone),
+    ...(zones.size > 0 && { redundancy_zones: describeEach(zones, describeZone) }),
     upgrade_info: {
       status: upgradeStatus(servers, upgrade),
       target_version: upgrade.targetVersion,
-      ...versionGroups(servers, upgrade),
-      ...byZone((members) => versionGroups(members, upgrade)),
+      ...byVersion(servers),
+      ...(zones.size > 0 && { redundancy_zones: describeEach(zones, byVersion) }),
     },
   };
 }
@@ -96,7 +100,7 @@ function describeStore(store: StoreStatus | 'unknown'): RaftStoreState {
   };
 }
 
-function nodeType(server: ServerHealth, servers: readonly ServerHealth[]): RaftServerState['node_type'] {
+function nodeType(server: ServerHealth, servers: Servers): RaftServerState['node_type'] {
   if (isReadReplica(server)) return 'read-replica';
   if (server.zone === '') return 'voter';
   if (!server.voter) return 'zone-standby';
@@ -104,29 +108,29 @@ function nodeType(server: ServerHealth, servers: readonly ServerHealth[]): RaftS
   return server === first ? 'zone-voter' : 'zone-extra-voter';
 }
 
-function describeZone(members: readonly ServerHealth[]): RaftZone {
+function describeZone(members: Servers): RaftZone {
+  const voters = members.filter(({ voter }) => voter);
   return {
-    servers: members.map(({ id }) => id),
-    ...listed(
-      'voters',
-      members.filter(({ voter }) => voter),
-    ),
+    servers: idsOf(members),
+    ...(voters.length > 0 && { voters: idsOf(voters) }),
     failure_tolerance: Math.max(0, members.filter(isHealthy).length - 1),
   };
 }
 
-function versionGroups(servers: readonly ServerHealth[], upgrade: Upgrade): RaftVersionGroups {
-  const groups = Map.groupBy(servers, (server) => {
-    const role = server.voter ? 'voters' : 'non_voters';
-    return `${runsTarget(server, upgrade) ? 'target' : 'other'}_version_${isReadReplica(server) ? 'read_replicas' : role}`;
-  });
-  return Object.fromEntries([...groups].map(([name, members]) => [name, members.map(({ id }) => id)]));
+function versionGroupOf(server: ServerHealth, upgrade: Upgrade): keyof RaftVersionGroups {
+  const version = runsTarget(server, upgrade) ? 'target' : 'other';
+  if (isReadReplica(server)) return `${version}_version_read_replicas`;
+  return server.voter ? `${version}_version_voters` : `${version}_version_non_voters`;
+}
+
+function describeEach<T>(groups: ReadonlyMap<string, Servers>, describe: (members: Servers) => T) {
+  return Object.fromEntries(groups.entries().map(([name, members]) => [name, describe(members)] as const));
 }
 
 function isReadReplica({ nonVoter, voter }: ServerHealth): boolean {
   return nonVoter && !voter;
 }
 
-function listed(name: string, servers: readonly ServerHealth[]): Readonly<Record<string, readonly string[]>> {
-  return servers.length === 0 ? {} : { [name]: servers.map(({ id }) => id) };
+function idsOf(servers: Servers): readonly string[] {
+  return servers.map(({ id }) => id);
 }

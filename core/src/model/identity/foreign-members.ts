@@ -181,8 +181,8 @@ export function indexForeignMembers(
       ...(members.length > 0 ? [OPEN_GROUPS + groupId] : []),
     ]);
   const [stored, wanted] = [keysOf(before), keysOf(after)];
-  const removed = [...stored].filter((key) => !wanted.has(key));
-  const added = [...wanted].filter((key) => !stored.has(key));
+  const removed = [...stored.difference(wanted)];
+  const added = [...wanted.difference(stored)];
   for (const key of removed) tx.delete(key);
   for (const key of added) tx.put(key, EMPTY);
   return removed.length + added.length;

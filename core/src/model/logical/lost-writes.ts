@@ -87,6 +87,9 @@ export type Restriction = {
   readonly narrow?: 'whole' | (() => Promise<void> | void) | undefined;
 };
 
+/** The restriction of a write that may take access away, but may also do more. It waits for an operator. */
+export const RESTRICTS: Restriction = {};
+
 /** The restriction of a write that only takes access away. */
 export const NARROWS: Restriction = { narrow: 'whole' };
 
@@ -257,14 +260,14 @@ export function settingRow(stored: string, path: string, restrictions?: Restrict
  * A restriction without fields, `{}`, stands for a whole write that waits for an operator. Counts every change as a restriction, including a creation and
  * a deletion.
  */
-export const alwaysRestricts: Restrictions = async () => [{}];
+export const alwaysRestricts: Restrictions = async () => [RESTRICTS];
 
 /**
  * Counts a change as a restriction if the row exists on this cluster. It is for grants: any change may narrow one, but a new one
  * takes nothing away.
  */
 export const ifPresent: Restrictions = async ({ view }, rows) => {
-  for (const key of rows.keys()) if ((await view.get(key)) !== undefined) return [{}];
+  for (const key of rows.keys()) if ((await view.get(key)) !== undefined) return [RESTRICTS];
   return [];
 };
 
@@ -297,7 +300,8 @@ export const revokesIfNew: Restrictions = async ({ isNew }, _rows, { action }) =
   action === 'write' ? [isNew ? REVOKES : {}] : [];
 
 /** Counts every write but a deletion as a restriction. It is for rows that forbid something. */
-export const unlessDeleted: Restrictions = async (_at, _rows, { action }) => (action === 'write' ? [{}] : []);
+export const unlessDeleted: Restrictions = async (_at, _rows, { action }) =>
+  action === 'write' ? [RESTRICTS] : [];
 
 /** The key and the value of a write that has one row. */
 export function onlyRow(rows: LostRows): readonly [key: string, value: Bytes | undefined] {

@@ -3,7 +3,7 @@
  * Vault's own document has, which code generators for Vault read.
  */
 import type { Endpoint, Field, FieldType, OperationDeclaration, OperationName } from '@holdfast/api';
-import { isObject } from '@holdfast/api/values';
+import { isObject, objectOf } from '@holdfast/api/values';
 import { runSync, type Steps } from '../../base/pace.ts';
 import type { Json } from './request.ts';
 
@@ -181,10 +181,6 @@ function requestSchema(endpoint: Endpoint): Schema {
   };
 }
 
-function fieldsOf(value: unknown): Json {
-  return isObject(value) ? value : {};
-}
-
 /** An item of a plugin's document, with the mount's tag and parameter. */
 function pluginPathItem(mount: DocumentedMount, given: Json): Json {
   const item = { ...given };
@@ -216,12 +212,12 @@ export function* openApiSteps(mounts: readonly DocumentedMount[], version: strin
   const paths: Record<string, Json> = {};
   const schemas: Record<string, unknown> = {};
   for (const mount of named(mounts)) {
-    for (const [path, item] of Object.entries(fieldsOf(mount.document?.['paths']))) {
-      paths[documentedPath(mount, { path: path.replace(/^\//, '') })] = pluginPathItem(mount, fieldsOf(item));
+    for (const [path, item] of Object.entries(objectOf(mount.document?.['paths']))) {
+      paths[documentedPath(mount, { path: path.replace(/^\//, '') })] = pluginPathItem(mount, objectOf(item));
       yield;
     }
     for (const [name, schema] of Object.entries(
-      fieldsOf(fieldsOf(mount.document?.['components'])['schemas']),
+      objectOf(objectOf(mount.document?.['components'])['schemas']),
     ))
       schemas[name] ??= schema;
     for (const endpoint of mount.endpoints) {

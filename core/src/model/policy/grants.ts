@@ -111,8 +111,6 @@ function denies({ capabilities }: Grant): boolean {
 function allowsMore(rule: Grant, than: Grant): boolean {
   return (
     !denies(rule) &&
-    (denies(than) ||
-      rule.limits !== than.limits ||
-      [...rule.capabilities].some((one) => !than.capabilities.has(one)))
+    (denies(than) || rule.limits !== than.limits || !rule.capabilities.isSubsetOf(than.capabilities))
   );
 }

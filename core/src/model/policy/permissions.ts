@@ -40,7 +40,7 @@ export function mergePermissions(a: Permissions, b: Permissions, spend: StepMete
   if (a === b && !limitsParameters(a)) return a;
   spend(mergeSteps(a) + mergeSteps(b));
   return {
-    capabilities: new Set([...a.capabilities, ...b.capabilities]),
+    capabilities: a.capabilities.union(b.capabilities),
     allowedParameters: mergeParameters(a.allowedParameters, b.allowedParameters),
     deniedParameters: mergeParameters(a.deniedParameters, b.deniedParameters),
     requiredParameters: [...new Set([...a.requiredParameters, ...b.requiredParameters])],

@@ -71,9 +71,7 @@ export async function policyOnlyWidens(before: string, after: string, pace: Pace
     return (
       was.capabilities.has('deny') ||
       ((stays || now.some((rule) => rule.matches === 'all-below' && was.stem.startsWith(rule.stem))) &&
-        competingRules.every(({ capabilities }) =>
-          [...was.capabilities].every((one) => capabilities.has(one)),
-        ))
+        competingRules.every(({ capabilities }) => was.capabilities.isSubsetOf(capabilities)))
     );
   });
 }

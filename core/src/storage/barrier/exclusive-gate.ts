@@ -16,10 +16,8 @@ export class ExclusiveGate {
   /** Runs `work` with the gate closed. Callers that passed earlier may still be running. */
   alone<T>(work: () => Promise<T>): Promise<T> {
     return this.#mutex.run(async () => {
-      let open: () => void = () => undefined;
-      this.#closed = new Promise<void>((resolve) => {
-        open = resolve;
-      });
+      const { promise, resolve: open } = Promise.withResolvers<void>();
+      this.#closed = promise;
       try {
         return await work();
       } finally {

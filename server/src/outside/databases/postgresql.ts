@@ -27,14 +27,7 @@ const SETUP_MS_MAX = 30_000;
 
 export async function connect(target: DatabaseTarget): Promise<Link> {
   const address = parseDatabaseAddress(target.url, { PGUSER: '{{username}}' });
-  const { rootCertificate, certificate, key, revocationList } = address.tls;
-  const files = [
-    rootCertificate === 'system' ? undefined : rootCertificate,
-    certificate,
-    key,
-    revocationList,
-  ];
-  if (target.isConfined && files.some((file) => file !== undefined)) throw notInNamespace('TLS files');
+  if (target.isConfined && namesFiles(address.tls)) throw notInNamespace('TLS files');
   const { user, password } = loginOf(target, address.user, address.password ?? '');
   const certificates = certificatesOf(target);
   const tls = { ...address.tls, mode: modeFor(address.tls.mode, target.tls) };
@@ -44,14 +37,17 @@ export async function connect(target: DatabaseTarget): Promise<Link> {
   const ssl = sslOptions(tls, { ...certificates, serverName: target.tls.serverName });
   // Unusable files fail only the attempts with TLS.
   await ssl.catch(() => undefined);
-  const session = { ...address, user, database: address.database === address.user ? user : address.database };
+  // A URL without a database means the one that is named after the user, who may be a placeholder there.
+  const database = address.database === address.user ? user : address.database;
   return connectToFirst(target, candidates, address.connectMsMax, async (candidate, socket) => {
-    const config = {
-      password: () => password,
-      ssl: candidate.tls && withName(candidate.host, await ssl),
-    };
-    return openSession(address.auth, clientOver(socket, session, config));
+    const config = { password: () => password, ssl: candidate.tls && withName(candidate.host, await ssl) };
+    return openSession(address.auth, clientOver(socket, { ...address, user, database }, config));
   });
+}
+
+function namesFiles({ rootCertificate, certificate, key, revocationList }: DatabaseAddress['tls']): boolean {
+  const ca = rootCertificate === 'system' ? undefined : rootCertificate;
+  return [ca, certificate, key, revocationList].some((file) => file !== undefined);
 }
 
 /** The effective `sslmode`. An operator who names a CA or a server wants it verified, whatever the URL leaves open. */
@@ -87,13 +83,11 @@ async function openSession(auth: DatabaseAddress['auth'], client: pg.Client): Pr
 
 async function query(client: pg.Client, text: string, values: readonly string[] = []): Promise<Rows> {
   try {
-    // Several statements give a list of results.
-    return (
-      [await client.query<unknown[]>({ text, values: [...values], rowMode: 'array' })].flat().at(-1)?.rows ??
-      []
-    );
+    const result = await client.query<unknown[]>({ text, values: [...values], rowMode: 'array' });
+    // Several statements give a list of results, which the driver's types do not show.
+    return [result].flat().at(-1)?.rows ?? [];
   } catch (error) {
-    // After these classes the server ends the session, perhaps in the middle of a commit.
+    // After a connection error (class 08) or a shutdown (57P) the server ends the session, perhaps in the middle of a commit.
     const isRefused = error instanceof pg.DatabaseError && !/^(?:08|57P)/.test(error.code ?? '');
     throw new DatabaseFailure(isRefused ? 'refused' : 'lost', reasonOf(error));
   }

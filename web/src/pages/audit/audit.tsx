@@ -1,7 +1,8 @@
 /** The audit devices. */
+import { objectOf } from '@holdfast/api/values';
 import '../../components/daily.css';
 import { sysAudit, sysAuditPath } from '@holdfast/api/endpoints/sys-audit';
-import { call, type Json } from '../../api/call.ts';
+import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -88,8 +89,4 @@ export default function AuditDevices() {
 
 function requestOf(path: string): string {
   return `sys/audit/${path.replace(/\/$/, '')}`;
-}
-
-function objectOf(value: unknown): Json {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
 }

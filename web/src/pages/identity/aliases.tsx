@@ -1,6 +1,7 @@
 /** The card that lists, adds and removes the aliases of an entity or group. An alias maps a user or group of an auth method to it. */
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
+import { objectOf } from '@holdfast/api/values';
 import { call, type Json } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -9,7 +10,7 @@ import { Form } from '../../components/form.tsx';
 import { Card, Table } from '../../components/page.tsx';
 import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { mountTypeLabel, parseMounts } from '../secrets/mounts.ts';
-import { type Alias, aliasOf, type Kind, objectOf } from './kinds.ts';
+import { type Alias, aliasOf, type Kind } from './kinds.ts';
 
 export function Aliases({
   kind,

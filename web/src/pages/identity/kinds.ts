@@ -15,6 +15,7 @@ import {
   identityGroupId,
   identityGroupIds,
 } from '@holdfast/api/endpoints/identity';
+import { objectOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
 import type { IdentityKind } from '../../route-paths.ts';
 import { namespaceLabel } from '../../session/namespace.ts';
@@ -117,10 +118,6 @@ export function conflictsOf(
     const found = other.find(({ accessor }) => accessor === alias.accessor);
     return found === undefined ? [] : [[alias, found] as const];
   });
-}
-
-export function objectOf(value: unknown): Json {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 
 export function textsOf(value: unknown): readonly string[] {

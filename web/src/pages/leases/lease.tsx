@@ -4,6 +4,7 @@ import { useState } from 'react';
 import { type ApiResponse, call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { text } from '../../cluster/json-fields.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -136,8 +137,4 @@ export default function Lease() {
       )}
     </>
   );
-}
-
-function text(value: unknown): string {
-  return typeof value === 'string' ? value : '';
 }

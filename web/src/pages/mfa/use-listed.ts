@@ -1,8 +1,8 @@
 import type { Endpoint } from '@holdfast/api';
+import { objectOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
-import { objectOf } from '../identity/kinds.ts';
 
 export type Listed = { readonly items: readonly Json[]; readonly loading: boolean; readonly error: unknown };
 

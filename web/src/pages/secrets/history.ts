@@ -1,5 +1,7 @@
 /** The metadata of a secret with versions, as the pages use it. Pure. */
+import { objectOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
+import { text } from '../../cluster/json-fields.ts';
 
 export type VersionState = 'current' | 'old' | 'deleted' | 'destroyed';
 
@@ -26,8 +28,8 @@ export function parseHistory(data: Json): History {
     const version = objectOf(facts);
     return {
       number: Number(number),
-      created: textOf(version['created_time']),
-      deletion: textOf(version['deletion_time']),
+      created: text(version['created_time']),
+      deletion: text(version['deletion_time']),
       destroyed: version['destroyed'] === true,
     };
   });
@@ -36,7 +38,7 @@ export function parseHistory(data: Json): History {
     versions: versions.sort((a, b) => b.number - a.number),
     casRequired: data['cas_required'] === true,
     custom: Object.fromEntries(
-      Object.entries(objectOf(data['custom_metadata'])).map(([key, value]) => [key, textOf(value)]),
+      Object.entries(objectOf(data['custom_metadata'])).map(([key, value]) => [key, text(value)]),
     ),
   };
 }
@@ -46,12 +48,4 @@ export function versionState(version: Version, history: History, now: number): V
   if (version.destroyed) return 'destroyed';
   if (version.deletion !== '' && Date.parse(version.deletion) <= now) return 'deleted';
   return version.number === history.current ? 'current' : 'old';
-}
-
-function objectOf(value: unknown): Json {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
-}
-
-function textOf(value: unknown): string {
-  return typeof value === 'string' ? value : '';
 }

@@ -1,5 +1,6 @@
 /** The mounts that the server lists, as the pages use them. Pure. */
 import { currentType } from '@holdfast/api/mount-aliases';
+import { objectOf } from '@holdfast/api/values';
 import type { Json } from '../../api/call.ts';
 import { type Area, reaches } from '../../api/reach.ts';
 import { mountType } from '../../mount-types.ts';
@@ -77,8 +78,4 @@ export function settingsArea(mount: string): Area {
  */
 export function mayOpenMethod(acl: Json, { path, type }: Mount): boolean {
   return !isBuiltIn(type) && reaches(acl, { path: `auth/${path}` });
-}
-
-function objectOf(value: unknown): Json {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
 }

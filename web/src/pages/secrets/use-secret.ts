@@ -1,6 +1,7 @@
 /** A secret and what is known of its versions. */
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
+import { objectOf } from '@holdfast/api/values';
 import { useMemo } from 'react';
 import type { ApiResponse, Json } from '../../api/call.ts';
 import { exactData } from '../../api/exact-json.ts';
@@ -89,8 +90,4 @@ export function versionIn(
 
 function isMissing(error: unknown): boolean {
   return error instanceof ServerError && error.status === 404;
-}
-
-function objectOf(value: unknown): Json {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
 }

@@ -1,5 +1,6 @@
 /** Extracts a token's properties from a lookup response. Pure. */
 import type { Json } from '../../api/call.ts';
+import { text } from '../../cluster/json-fields.ts';
 
 export type TokenFacts = {
   readonly accessor: string;
@@ -46,10 +47,6 @@ export function parseToken(data: Json): TokenFacts {
       ),
     ),
   };
-}
-
-function text(value: unknown): string {
-  return typeof value === 'string' ? value : '';
 }
 
 function number(value: unknown): number {

@@ -2,10 +2,11 @@
  * Calls to GitHub's REST API. Each throws Fault with a reason that may be shown. A list is complete or fails: a missing team
  * may be the one whose policy denies something.
  */
+import { objectOf } from '@holdfast/api/values';
 import { type Bytes, tryText } from '../../../base/bytes.ts';
 import { tryParseJson } from '../../../base/json.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type FetchContext, fetchWithRetries, objectFields } from '../jose/fetch.ts';
+import { type FetchContext, fetchWithRetries } from '../jose/fetch.ts';
 
 /** `baseUrl` ends in a slash, or is empty for github.com. `token` is secret; empty for an anonymous call. */
 export type Client = { readonly external: FetchContext; readonly baseUrl: string; readonly token: string };
@@ -62,7 +63,7 @@ async function get({ external, baseUrl, token }: Client, path: string) {
   const document = documentIn(reply.body);
   if (reply.status === 200)
     return { document, hasNext: /;\s*rel="?next\b/.test(reply.headers['link'] ?? '') };
-  const { message } = objectFields(document);
+  const { message } = objectOf(document);
   const safeMessage =
     typeof message === 'string' && (token === '' || !message.includes(token)) ? message : '';
   const reason = `GET ${url}: ${reply.status} ${safeMessage.slice(0, MESSAGE_LENGTH_MAX)}`.trim();
@@ -78,14 +79,14 @@ function documentIn(body: Bytes): unknown {
 }
 
 function accountOf(item: unknown): Account {
-  const { id, login } = objectFields(item);
+  const { id, login } = objectOf(item);
   if (isId(id) && isName(login)) return { id, login };
   throw new Fault('the response of GitHub lacks the ID or the name of an account');
 }
 
 function teamOf(item: unknown): Team {
-  const { name, slug, organization } = objectFields(item);
-  const { id: organizationId } = objectFields(organization);
+  const { name, slug, organization } = objectOf(item);
+  const { id: organizationId } = objectOf(organization);
   if (isName(name) && isName(slug) && isId(organizationId)) return { name, slug, organizationId };
   throw new Fault('the response of GitHub lacks the name, the slug or the organization of a team');
 }

@@ -1,9 +1,10 @@
 /** Verifies tokens against the keys that issuers publish as JSON Web Key Sets (RFC 7517). */
 
+import { objectOf } from '@holdfast/api/values';
 import { Outage } from '../../../base/outage.ts';
 import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { type FetchContext, objectFields, reasonOf } from './fetch.ts';
+import { type FetchContext, reasonOf } from './fetch.ts';
 import { type DocumentSource, documentCache } from './published.ts';
 import { isSignedBy, type PublicKey, type SignedToken } from './signed-token.ts';
 
@@ -14,9 +15,9 @@ const KEYS_MAX = 100;
 type KeySetEntry = { readonly keyId: string | undefined; key(): readonly PublicKey[] };
 
 const keySets = documentCache((document, { url }, env): readonly KeySetEntry[] => {
-  const { keys } = objectFields(document);
+  const { keys } = objectOf(document);
   if (!Array.isArray(keys)) throw new Fault(`${redactedUrl(url)} has no JSON Web Key Set`);
-  const signing = keys.map(objectFields).filter(({ kty, use }) => kty !== undefined && use !== 'enc');
+  const signing = keys.map(objectOf).filter(({ kty, use }) => kty !== undefined && use !== 'enc');
   return signing.map((jwk) => {
     const keyId = typeof jwk['kid'] === 'string' && jwk['kid'] !== '' ? jwk['kid'] : undefined;
     const read = (): readonly PublicKey[] => {

@@ -1,8 +1,9 @@
 /** An issuer's discovery document (OpenID Connect Discovery 1.0). */
+import { objectOf } from '@holdfast/api/values';
 import { redactedUrl } from '../../../base/outside.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { baseUrl } from '../jose/base-url.ts';
-import { type FetchContext, objectFields } from '../jose/fetch.ts';
+import type { FetchContext } from '../jose/fetch.ts';
 import { type DocumentSource, documentCache } from '../jose/published.ts';
 import { DISCOVERY_PATH } from './config.ts';
 
@@ -19,7 +20,7 @@ export type Discovery = {
 };
 
 const documents = documentCache((document, { url, caPem }): Discovery => {
-  const fields = objectFields(document);
+  const fields = objectOf(document);
   const text = (name: string) => (typeof fields[name] === 'string' ? fields[name] : '');
   const issuer = text('issuer');
   const requested = url.slice(0, -DISCOVERY_PATH.length);

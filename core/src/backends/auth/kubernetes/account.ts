@@ -1,5 +1,5 @@
 /** Reads the service account from a Kubernetes token's claims, in the legacy and the current format. */
-import { objectFields } from '../jose/fetch.ts';
+import { objectOf } from '@holdfast/api/values';
 import type { Claims } from '../jose/signed-token.ts';
 
 export type ServiceAccount = {
@@ -18,8 +18,8 @@ const NAME = /^[a-z0-9][a-z0-9.-]*$/;
 /** Returns the service account, or undefined if the claims name none. */
 export function serviceAccountOf(claims: Claims): ServiceAccount | undefined {
   const text = (value: unknown) => (typeof value === 'string' ? value : '');
-  const { namespace, serviceaccount } = objectFields(claims['kubernetes.io']);
-  const present = objectFields(serviceaccount);
+  const { namespace, serviceaccount } = objectOf(claims['kubernetes.io']);
+  const present = objectOf(serviceaccount);
   const isOld = claims['kubernetes.io'] === undefined;
   const account = {
     name: text(isOld ? claims[`${OLD}service-account.name`] : present['name']),

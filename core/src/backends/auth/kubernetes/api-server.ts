@@ -1,10 +1,11 @@
 /** Requests to the Kubernetes API server: token reviews, namespace labels and service account annotations. */
 
+import { objectOf } from '@holdfast/api/values';
 import { statusFault } from '../../../base/outage.ts';
 import { Fault } from '../../../base/refusal.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { baseUrl } from '../jose/base-url.ts';
-import { documentOf, fetchWithRetries, objectFields } from '../jose/fetch.ts';
+import { documentOf, fetchWithRetries } from '../jose/fetch.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import type { ServiceAccount } from './account.ts';
 import type { Config } from './config.ts';
@@ -53,7 +54,7 @@ export async function reviewOf(
     spec: { token: jwt, ...(audiences.length > 0 && { audiences }) },
   };
   const path = '/apis/authentication.k8s.io/v1/tokenreviews';
-  const status = objectFields((await callApi(external, server, jwt, path, review))['status']);
+  const status = objectOf((await callApi(external, server, jwt, path, review))['status']);
   if (typeof status['error'] === 'string' && status['error'] !== '') return rejected(status['error']);
   if (status['authenticated'] !== true) return rejected('service account jwt not valid');
   const valid = new Set(Array.isArray(status['audiences']) ? status['audiences'] : []);
@@ -61,7 +62,7 @@ export async function reviewOf(
   if (audiences.length > 0 && !audiences.some((audience) => valid.has(audience))) {
     return rejected('the API server does not confirm the audience');
   }
-  const { username, uid, groups } = objectFields(status['user']);
+  const { username, uid, groups } = objectOf(status['user']);
   const { name, namespace } = account;
   if (username !== `system:serviceaccount:${namespace}:${name}` || uid !== account.uid) {
     return rejected('the API server names another service account');
@@ -83,7 +84,7 @@ export async function labelsOfNamespace(
   if (server.ownToken === '')
     throw new Fault('token_reviewer_jwt is missing, which namespace selectors need');
   const path = `/api/v1/namespaces/${namespace}`;
-  return objectFields(objectFields((await callApi(external, server, '', path))['metadata'])['labels']);
+  return objectOf(objectOf((await callApi(external, server, '', path))['metadata'])['labels']);
 }
 
 /** Fetches a service account's annotations. Throws Fault if there is no response. */
@@ -94,7 +95,7 @@ export async function annotationsOf(
   { namespace, name }: ServiceAccount,
 ): Promise<JsonFields> {
   const path = `/api/v1/namespaces/${namespace}/serviceaccounts/${name}`;
-  return objectFields(objectFields((await callApi(external, server, jwt, path))['metadata'])['annotations']);
+  return objectOf(objectOf((await callApi(external, server, jwt, path))['metadata'])['annotations']);
 }
 
 async function callApi(
@@ -114,5 +115,5 @@ async function callApi(
   if (reply.status < 200 || reply.status > 299) {
     throw statusFault(reply.status, `the API server returned status ${reply.status} for ${path}`);
   }
-  return objectFields(documentOf(reply));
+  return objectOf(documentOf(reply));
 }

@@ -1,7 +1,7 @@
 /** Kubernetes label selectors, as far as roles support them: `matchLabels`, in JSON or YAML. */
 
+import { objectOf } from '@holdfast/api/values';
 import { tryParseJson } from '../../../base/json.ts';
-import { objectFields } from '../jose/fetch.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -24,7 +24,7 @@ export function labelsOf(selector: string): Labels | undefined {
   if (selector.length > SELECTOR_MAX) return undefined;
   if (selectsAll(selector)) return {};
   const { matchLabels, ...others } = jsonFields(selector) ?? yamlFields(selector) ?? {};
-  const labels = objectFields(matchLabels);
+  const labels = objectOf(matchLabels);
   const count = Object.keys(labels).length;
   const fits =
     Object.values(others).every((value) => value === null) &&
@@ -40,7 +40,7 @@ export function selects(selector: string, labels: Readonly<Record<string, unknow
 
 function jsonFields(text: string): Readonly<Record<string, unknown>> | undefined {
   const document = tryParseJson(text);
-  return document === undefined ? undefined : objectFields(document);
+  return document === undefined ? undefined : objectOf(document);
 }
 
 /** `matchLabels:` with one indented `name: value` a line, or with all of them between braces. */

@@ -12,6 +12,7 @@ import {
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  RESTRICTS,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
@@ -44,7 +45,7 @@ export const rolePutBack: PutBack = {
 
 /**
  * The rule for a static role and its access key. A lost change to a role that exists on this cluster may have taken access away,
- * so `restrictions` reports it as a revived credential, without further details (`[{}]`).
+ * so `restrictions` reports it as a revived credential, without further details.
  */
 export const staticRolePutBack: PutBack = {
   kind: 'static-role',
@@ -54,7 +55,7 @@ export const staticRolePutBack: PutBack = {
   otherwise: 'These are access keys of static roles that this cluster has deleted.',
   async restrictions({ view }, rows) {
     const key = STATIC_ROLES + staticName(onlyRow(rows)[0]);
-    return rows.has(key) && (await view.get(key)) !== undefined ? [{}] : [];
+    return rows.has(key) && (await view.get(key)) !== undefined ? [RESTRICTS] : [];
   },
 };
 

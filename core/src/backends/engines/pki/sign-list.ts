@@ -1,6 +1,7 @@
 /** resign-crls and sign-revocation-list: CRLs whose entries come from the request. */
 
 import { pkiResignCrls, pkiSignRevocationList } from '@holdfast/api/endpoints/pki-revocation';
+import { objectOf } from '@holdfast/api/values';
 import { fromBase64Lines, toBase64 } from '../../../base/bytes.ts';
 import { mapPaced, paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -21,7 +22,6 @@ import type { Json, Response } from '../../../model/logical/request.ts';
 import { type Authority, authorityFor } from './authority.ts';
 import { listPem } from './crl.ts';
 import { blocksIn, parseMoment, parseSerial, serialHex, withColons } from './encoding.ts';
-import { objectFields } from './role.ts';
 import { type Call, checkCount } from './settings.ts';
 
 export const signListRoutes: readonly Route[] = [
@@ -97,7 +97,7 @@ async function signGiven(call: Call<typeof pkiSignRevocationList>): Promise<Resp
     itemsOf('revoked_certs', call.fields.revoked_certs),
     paceOf(call.env),
     (item, at): CrlEntry => {
-      const { serial_number, revocation_time, extensions } = objectFields(item);
+      const { serial_number, revocation_time, extensions } = objectOf(item);
       const serial = parseSerial(scalar(serial_number));
       if (serial === undefined) throw badRequest(`failed parsing serial_number from entry ${at}`);
       if (seen.has(serial)) throw badRequest(`duplicate serial number: ${withColons(serial)}`);
@@ -128,7 +128,7 @@ function itemsOf(name: string, value: unknown): readonly unknown[] {
 function givenExtensions(given: unknown): Extensions {
   const taken = new Set([AUTHORITY_KEY_ID, CRL_NUMBER, DELTA_CRL]);
   return checkCount('extensions', itemsOf('extensions', given))
-    .map(objectFields)
+    .map(objectOf)
     .map((item, at) => {
       const id = scalar(item['id']);
       const value = typeof item['value'] === 'string' ? fromBase64Lines(item['value']) : undefined;

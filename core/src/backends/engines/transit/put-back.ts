@@ -13,6 +13,7 @@ import {
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  RESTRICTS,
   type Restriction,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -85,14 +86,14 @@ async function restrictions(
   const here = await getKey(view, name);
   if (here === undefined || here.softDeleted || isNew) return [];
   const { key: lost } = lostKey(name, rows, here);
-  if (lost === undefined || lost.softDeleted) return [{}];
+  if (lost === undefined || lost.softDeleted) return [RESTRICTS];
   const isStricter =
     lost.minDecryptionVersion > here.minDecryptionVersion ||
     lost.minEncryptionVersion > here.minEncryptionVersion ||
     (here.deletionAllowed && !lost.deletionAllowed);
   if (!isStricter) return [];
   if (!untouched || Math.max(lost.minDecryptionVersion, lost.minEncryptionVersion) > here.latestVersion)
-    return [{}];
+    return [RESTRICTS];
   const minDecryptionVersion = Math.max(here.minDecryptionVersion, lost.minDecryptionVersion);
   const minEncryption = Math.max(here.minEncryptionVersion, lost.minEncryptionVersion);
   const stricter = {

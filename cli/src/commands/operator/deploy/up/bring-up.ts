@@ -14,7 +14,7 @@ import { lockDeployment, readGenerated } from './files.ts';
 import { checkPgpKeys } from './key-shares.ts';
 import { planOf } from './plan.ts';
 import { authorize } from './rebuild/credentials.ts';
-import { rebuildPlanOf } from './rebuild/plan.ts';
+import { chooseTime, rebuildPlanOf } from './rebuild/plan.ts';
 import { survey } from './rebuild/survey.ts';
 import { nextSteps, rebuildSummary, reportFinished } from './report.ts';
 import { Run, type UpOptions } from './run.ts';
@@ -62,7 +62,7 @@ async function rebuild(run: Run): Promise<ExitCode> {
   try {
     const steps = await orFail(
       CHECKING,
-      orRefused(() => rebuildPlanOf(primary, secondary, plan)),
+      orRefused(() => rebuildPlanOf(primary, secondary, plan, chooseTime(run, plan))),
     );
     return await runPlan(run, steps, () => rebuildSummary(run, plan));
   } finally {

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { decodeText } from '@holdfast/api/text';
-import { messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { LAYOUT, SECRET_FILE_MODE, SECRET_FOLDER_MODE } from '@holdfast/server/deploy/layout';
 import { writeAtomically } from '@holdfast/server/deploy/write-file';
 import { makeFolderSync } from '@holdfast/server/process/make-folder';
@@ -15,7 +15,7 @@ export function readOptional(folder: string, name: string): string | undefined {
   try {
     return decodeText(readFileSync(join(folder, name)));
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return undefined;
     throw new Failure(1, `Error reading ${join(folder, name)}: ${fileCause(error)}`);
   }
 }

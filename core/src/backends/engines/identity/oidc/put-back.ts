@@ -15,10 +15,11 @@ import {
   onlyRow,
   type PutBackContext,
   type PutBackPlan,
+  RESTRICTS,
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
-import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import {
   deleteNamedKey,
   getNamedKey,
@@ -62,72 +63,77 @@ async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan
   };
 }
 
+/** Returns a named key as the lost write left it, and as this cluster has it. */
 async function keysOf({ tx }: PutBackContext, rows: LostRows) {
   const [row, stored] = onlyRow(rows);
   const name = row.slice(KEYS.length);
   return { name, lost: stored && parseJsonEntry<NamedKey>(stored), here: await getNamedKey(tx, name) };
 }
 
-function settingsOf({ algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds }: NamedKey) {
-  return [algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds];
-}
-
-function publishedIds(key: NamedKey | undefined, now: number): readonly string[] {
-  return key === undefined ? [] : publicKeys(key, now).map(({ kid }) => kid);
-}
-
-/**
- * Plans the put-back of a key. The lost key signs from now on. This cluster's signing key stays published, unless the lost write
- * withdrew it.
- */
 async function planKey(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const { tx, env, untouched } = at;
   const { name, lost, here } = await keysOf(at, rows);
   const copy = await copyRows(at, rows);
   if (lost === undefined) {
-    const apply = async () => {
-      for (const kind of KEY_USERS) {
-        const [user] = await usersOfKey(tx, kind, name, 1);
-        if (user !== undefined) throw badRequest(`the ${kind} "${user}" uses this key on this cluster`);
-      }
-      deleteNamedKey(tx, name);
-    };
-    return copy.state === 'same' ? copy : { ...copy, state: 'conflict', danger: DESTROYS_KEY, apply };
+    if (copy.state === 'same') return copy;
+    return { ...copy, state: 'conflict', danger: DESTROYS_KEY, apply: () => deleteUnusedKey(at.tx, name) };
   }
-  const now = env.clock.now();
-  const [ours, theirs] = [publishedIds(here, now), publishedIds(lost, now)];
-  const hasLostKeys =
-    !untouched &&
-    here !== undefined &&
-    sameJson(settingsOf(here), settingsOf(lost)) &&
-    theirs.every((id) => ours.includes(id));
+  const now = at.env.clock.now();
+  // A put-back merges the two keys, so afterwards their entries still differ.
+  const isDone = at.wasPutBack && !at.untouched && here !== undefined && covers(here, lost, now);
   return {
     ...copy,
-    ...(hasLostKeys && at.wasPutBack && { state: 'same' }),
-    apply() {
-      const signing = here?.pairs && {
-        publicKey: here.pairs.signing.publicKey,
-        expireTime: now + here.verificationTtlMs,
-      };
-      const kept = [...(here?.replaced ?? []), ...(signing ? [signing] : [])].filter(
-        ({ publicKey }) => !untouched || theirs.includes(publicKey.kid),
-      );
-      const replaced = new Map([...lost.replaced, ...kept].map((one) => [one.publicKey.kid, one]));
-      for (const { publicKey } of Object.values(lost.pairs ?? {})) replaced.delete(publicKey.kid);
-      putNamedKey(tx, name, { ...lost, replaced: [...replaced.values()] });
-    },
+    state: isDone ? 'same' : copy.state,
+    apply: () => putNamedKey(at.tx, name, mergedKey(lost, here, at.untouched, now)),
   };
 }
 
+/** Throws Refusal 400 while a role or client uses the key. */
+async function deleteUnusedKey(tx: Tx, name: string): Promise<void> {
+  for (const kind of KEY_USERS) {
+    const [user] = await usersOfKey(tx, kind, name, 1);
+    if (user !== undefined) throw badRequest(`the ${kind} "${user}" uses this key on this cluster`);
+  }
+  deleteNamedKey(tx, name);
+}
+
 /**
- * Reports the whole write (`{}`) as taking access away if it deleted the key, changed its settings, or withdrew a public key that
- * this cluster still publishes. A rotation with a short verification_ttl withdraws the old key, as after a leak.
+ * Returns the key after a put-back. The lost key signs from now on, and this cluster's public keys stay published, so that its
+ * tokens still verify. If this cluster has not changed the key (`isUntouched`), the former primary knew all of those: one that it
+ * no longer publishes was withdrawn.
+ */
+function mergedKey(lost: NamedKey, here: NamedKey | undefined, isUntouched: boolean, now: number): NamedKey {
+  const ours = [...(here?.replaced ?? [])];
+  if (here?.pairs)
+    ours.push({ publicKey: here.pairs.signing.publicKey, expireTime: now + here.verificationTtlMs });
+  const lostIds = publishedIds(lost, now);
+  const kept = isUntouched ? ours.filter(({ publicKey }) => lostIds.has(publicKey.kid)) : ours;
+  const replaced = new Map([...lost.replaced, ...kept].map((one) => [one.publicKey.kid, one]));
+  for (const { publicKey } of Object.values(lost.pairs ?? {})) replaced.delete(publicKey.kid);
+  return { ...lost, replaced: [...replaced.values()] };
+}
+
+/**
+ * A lost write takes access away if it deleted the key, changed its settings, or withdrew a public key that this cluster still
+ * publishes. A rotation with a short verification_ttl withdraws the old key, as after a leak.
  */
 async function keyRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
   const { lost, here } = await keysOf(at, rows);
   if (here === undefined) return [];
-  if (lost === undefined || !sameJson(settingsOf(here), settingsOf(lost))) return [{}];
-  const now = at.env.clock.now();
-  const theirs = publishedIds(lost, now);
-  return publishedIds(here, now).every((id) => theirs.includes(id)) ? [] : [{}];
+  return lost !== undefined && covers(lost, here, at.env.clock.now()) ? [] : [RESTRICTS];
+}
+
+/** Whether `key` has the settings of `other`, and publishes every public key that `other` does. */
+function covers(key: NamedKey, other: NamedKey, now: number): boolean {
+  return (
+    sameJson(settingsOf(key), settingsOf(other)) &&
+    publishedIds(key, now).isSupersetOf(publishedIds(other, now))
+  );
+}
+
+function settingsOf({ algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds }: NamedKey) {
+  return [algorithm, rotationPeriodMs, verificationTtlMs, allowedClientIds];
+}
+
+function publishedIds(key: NamedKey, now: number): ReadonlySet<string> {
+  return new Set(publicKeys(key, now).map(({ kid }) => kid));
 }

@@ -51,7 +51,7 @@ function certificateRequestOf(
   const validated = new Set(ordered.map(({ value }) => comparable(value)));
   if (
     requested.size !== validated.size ||
-    [...requested].some((name) => !validated.has(name)) ||
+    !requested.isSubsetOf(validated) ||
     emailAddresses.length + uris.length + csr.otherNames.length > 0
   )
     throw problem('badCSR', 'the CSR must name the identifiers of the order, and nothing else');

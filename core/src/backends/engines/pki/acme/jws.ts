@@ -1,5 +1,6 @@
 /** The flattened JSON Web Signatures of ACME (RFC 8555, section 6.2), and the keys of accounts. */
 
+import { objectOf } from '@holdfast/api/values';
 import { type Bytes, fromBase64, toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { JWS_ALGORITHMS, jsonObject } from '../../../../base/jws.ts';
@@ -7,7 +8,6 @@ import type { Key } from '../../../../base/keys.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { DOCUMENT_LENGTH_MAX } from '../encoding.ts';
 import { RSA_BITS_MIN } from '../new-key.ts';
-import { objectFields } from '../role.ts';
 import { problem } from './problem.ts';
 import type { Account } from './records.ts';
 
@@ -30,7 +30,7 @@ export function textAt(object: Json | undefined, name: string): string {
 /** Parses a JWS, and checks its form and that it was meant for `url`. */
 export function readJws(given: unknown, url: string): Jws {
   const [head = '', body = '', signed = ''] = ['protected', 'payload', 'signature'].map((name) =>
-    textAt(objectFields(given), name),
+    textAt(objectOf(given), name),
   );
   if (head.length + body.length + signed.length > DOCUMENT_LENGTH_MAX)
     throw problem('malformed', `the JWS is longer than ${DOCUMENT_LENGTH_MAX} bytes`);
@@ -47,7 +47,7 @@ const PUBLIC_FIELDS = ['crv', 'e', 'kty', 'n', 'x', 'y'];
 
 export function clientKey({ crypto }: Env, given: unknown): ClientKey {
   const key = crypto.keys.readJwk(
-    Object.fromEntries(PUBLIC_FIELDS.map((name) => [name, textAt(objectFields(given), name)])),
+    Object.fromEntries(PUBLIC_FIELDS.map((name) => [name, textAt(objectOf(given), name)])),
   );
   if (key === undefined || (key.kind === 'rsa' && key.bits < RSA_BITS_MIN))
     throw problem(

@@ -1,5 +1,6 @@
 /** new-order, orders and order/{order_id} (RFC 8555, section 7.4). */
 
+import { objectOf } from '@holdfast/api/values';
 import { toBase64Url } from '../../../../base/bytes.ts';
 import { addressBytes } from '../../../../base/cidr.ts';
 import type { Env } from '../../../../base/env.ts';
@@ -9,7 +10,7 @@ import { rfc3339 } from '../../../../base/time.ts';
 import type { Json, Response } from '../../../../model/logical/request.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { allowsAddress, allowsName, asciiHost } from '../allowed-names.ts';
-import { objectFields, type Role } from '../role.ts';
+import type { Role } from '../role.ts';
 import { wholeSeconds } from '../settings.ts';
 import { textAt } from './jws.ts';
 import { asAccount, type Exchange, type Message } from './message.ts';
@@ -92,7 +93,7 @@ export function newOrder(message: Message): Promise<Response> {
     const spend = stepMeter(message.charge);
     const distinct = new Map(
       identifiers
-        .map((one) => identifierIn(directory.role, objectFields(one), spend))
+        .map((one) => identifierIn(directory.role, objectOf(one), spend))
         .map((one) => [one.value, one]),
     );
     const order: Order = {

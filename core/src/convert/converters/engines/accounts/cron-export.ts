@@ -24,9 +24,6 @@ const NICKNAMES: ReadonlyMap<string, string> = new Map([
 const STAR = 1n << 63n;
 const SEVENTH_DAY = 1n << 7n;
 
-// TypeScript does not declare it yet.
-const { rawJSON } = JSON as typeof JSON & { rawJSON(text: string): object };
-
 /**
  * Converts a schedule to Vault's parsed form. Returns undefined if Vault cannot express it, such as `L` for the last day. The
  * stored form has no time zone, and uses UTC.
@@ -38,7 +35,7 @@ export function parsedSchedule(cron: string): object | undefined {
   if (texts.length !== PARTS.length || masks.length !== PARTS.length) return undefined;
   const [Minute, Hour, Dom, Month, Dow] = masks
     .map((mask, at) => (at === 4 && mask & SEVENTH_DAY ? (mask ^ SEVENTH_DAY) | 1n : mask))
-    .map((mask) => rawJSON(String(mask)));
+    .map((mask) => JSON.rawJSON(String(mask)));
   return { Second: 1, Minute, Hour, Dom, Month, Dow, Location: {} };
 }
 

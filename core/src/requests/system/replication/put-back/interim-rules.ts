@@ -21,7 +21,7 @@ export class InterimRules {
     if (owner === undefined || record === undefined || ruling.way !== 'rows') return;
     const { kind } = ruling.rule;
     if (kind !== 'policy' && !governsLogin(owner.mount, kind)) return;
-    const first = this.#firsts.getOrInsertComputed(ruling.id, () => record.index);
+    const first = this.#firsts.getOrInsert(ruling.id, record.index);
     if (first === record.index) return;
     this.#from = Math.min(this.#from, first);
     this.#until = record.index;

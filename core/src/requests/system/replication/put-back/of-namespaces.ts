@@ -1,7 +1,7 @@
 /**
  * Put-back rules for the creation, change, lock and deletion of namespaces. A namespace is restored under its old ID, so that its
  * mounts can be put back too. `lost` is the stranded entry, and `here` this cluster's. `restrictions` lists how the lost write
- * takes access away; `[{}]` means that the whole write does.
+ * takes access away.
  */
 
 import type { Namespace } from '../../../../base/namespace.ts';
@@ -16,6 +16,7 @@ import {
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  RESTRICTS,
 } from '../../../../model/logical/lost-writes.ts';
 import { lockAtDeletion } from '../../../../model/mounts/recently-deleted.ts';
 import {
@@ -88,7 +89,7 @@ export function namespaceRules(core: Core): readonly LostRule[] {
     },
     async restrictions(at, rows) {
       const { lost, here } = await entriesOf(at, rows);
-      if (here === undefined || lost === undefined) return here === undefined ? [] : [{}];
+      if (here === undefined || lost === undefined) return here === undefined ? [] : [RESTRICTS];
       if (here.id !== lost.id || lost.lock === undefined || here.lock !== undefined) return [];
       const lock = () => storeNamespace(at.tx, { ...here, lock: lost.lock });
       return [{ kind: 'namespace-lock', narrow: at.untouched ? lock : undefined }];

@@ -1,6 +1,6 @@
 /**
- * Put-back rules for quotas, in any namespace. No reload is needed, because the server watches their keys. `restrictions` returns
- * `[{}]` if the lost write may tighten a limit, and `[]` if not.
+ * Put-back rules for quotas, in any namespace. No reload is needed, because the server watches their keys. A lost write restricts
+ * if it may tighten a limit.
  */
 
 import { sameJson } from '../../../../base/json.ts';
@@ -12,6 +12,7 @@ import {
   onlyRow,
   type PutBack,
   type PutBackContext,
+  RESTRICTS,
   settingRow,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
@@ -52,7 +53,7 @@ function quotas(core: Core, type: QuotaType, isLocal: boolean): PutBack {
     },
     async restrictions({ tx }, rows) {
       const [lost, here] = [lostQuota(rows), await getJson<Stored>(tx, onlyRow(rows)[0])];
-      return lost === undefined || (here !== undefined && onlyRaises(here, lost)) ? [] : [{}];
+      return lost === undefined || (here !== undefined && onlyRaises(here, lost)) ? [] : [RESTRICTS];
     },
   };
 }

@@ -382,5 +382,5 @@ function callerAt({ store, memory, env }: Core, token: TokenEntry, namespace: Na
 
 /** The value that `known` has for `name`, which is created on first use. */
 export function cached<T>(known: Map<string, T>, name: string, create: () => T): T {
-  return known.getOrInsertComputed(name, () => create());
+  return known.getOrInsertComputed(name, create);
 }
