@@ -6,6 +6,7 @@ import * as https from 'node:https';
 import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import { Load } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
 import type { Cleanup, Site } from './site.ts';
 
@@ -39,32 +40,27 @@ export function caBundleOf(sites: readonly Site[]): string {
   return sites.map(({ node }) => readFileSync(node.tls.caFile, 'utf8')).join('\n');
 }
 
-export class Load {
+/** Clients of which no request may fail. */
+export class FlawlessClients {
+  readonly #load: Load;
   readonly #failures: string[] = [];
-  readonly #loops: Promise<void>[] = [];
   #requests = 0;
   #longestMs = 0;
-  #isOver = false;
 
   constructor(t: Cleanup) {
-    t.after(async () => {
-      this.#isOver = true;
-    });
+    this.#load = new Load(t);
   }
 
   repeat(name: string, pauseMs: number, request: () => Promise<unknown>): void {
-    const loop = async () => {
-      while (!this.#isOver) {
-        const begun = performance.now();
-        await request().catch((error: unknown) =>
-          this.#failures.push(`${new Date().toISOString()} ${name}: ${error}`),
-        );
-        this.#requests += 1;
-        this.#longestMs = Math.max(this.#longestMs, performance.now() - begun);
-        await pause(pauseMs);
-      }
-    };
-    this.#loops.push(loop());
+    this.#load.repeat(async () => {
+      const begun = performance.now();
+      await request().catch((error: unknown) =>
+        this.#failures.push(`${new Date().toISOString()} ${name}: ${error}`),
+      );
+      this.#requests += 1;
+      this.#longestMs = Math.max(this.#longestMs, performance.now() - begun);
+      await this.#load.rest(pauseMs);
+    });
   }
 
   /** Each write must create the next version: one that is lost or runs twice shows as a failure. */
@@ -83,8 +79,7 @@ export class Load {
 
   /** Stops the clients, throws if any request has failed, and returns a summary. */
   async verify(): Promise<string> {
-    this.#isOver = true;
-    await Promise.all(this.#loops);
+    await this.#load.stop();
     this.assertNoFailure();
     return `${this.#requests} requests, none failed, the slowest took ${Math.round(this.#longestMs)} ms`;
   }

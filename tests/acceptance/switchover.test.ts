@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { PATH_DISABLED, put, startPair } from './site.ts';
-import { caBundleOf, clientOf, DR, Load, operatorOf } from './switchover-load.ts';
+import { caBundleOf, clientOf, DR, FlawlessClients, operatorOf } from './switchover-load.ts';
 
 test('no request fails or runs twice while switchover and failback follow each other at once', async (t) => {
   const { a, b } = await startPair(t, { extraConfig: 'fence { stop_reads = true }' });
@@ -12,7 +12,7 @@ test('no request fails or runs twice while switchover and failback follow each o
   await a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
   await a.must('POST', 'auth/userpass/users/ann', { password: 'secret' });
   await settled(a, b);
-  const load = new Load(t);
+  const load = new FlawlessClients(t);
   const stayWith = ({ node }: typeof a) => {
     const send = clientOf(t, node.address, { ca: caBundleOf([a, b]), token: a.rootToken });
     load.write(`small-${node.name}`, send, { pauseMs: 5 });

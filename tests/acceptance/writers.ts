@@ -1,10 +1,8 @@
 /** Concurrent clients that keep writing to a KV version 2 mount while something happens to it or to the cluster. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { Agent } from 'node:https';
-import { setTimeout as pause } from 'node:timers/promises';
-import { until } from '../../tools/cluster/node.ts';
+import { keptAlive } from '../../tools/cluster/api.ts';
+import { Load } from '../../tools/cluster/load.ts';
 import type { Site } from './site.ts';
 
 type Writers = {
@@ -26,32 +24,29 @@ export async function whileWriting(
   action: () => Promise<unknown>,
 ): Promise<readonly string[]> {
   const names: string[] = [];
-  let isOver = false;
-  const client = async (site: Site) => {
-    const agent = new Agent({ ca: readFileSync(site.node.tls.caFile), keepAlive: true });
-    try {
-      while (!isOver) {
-        const value = randomUUID();
-        const { status, text } = await site.call(
-          'POST',
-          `${mount}/data/${value}`,
-          { data: { value } },
-          { agent, token },
-        );
-        if (status === 200) names.push(value);
-        else assert.ok(UNACKNOWLEDGED.includes(status), `a write to ${mount}: ${status} ${text}`);
-        await pause(restMs);
-      }
-    } finally {
-      agent.destroy();
-    }
-  };
-  const clients = Array.from({ length: CLIENTS }, (_, n) => client(nodes[n % nodes.length] ?? assert.fail()));
-  const acting = until(`clients write to ${mount}`, async () => names.length >= 2 * CLIENTS)
+  const doors = nodes.map((site) => ({ site, agent: keptAlive(site.node.tls.caFile) }));
+  const load = new Load(
+    undefined,
+    doors.map(({ agent }) => ({ close: () => agent.destroy() })),
+  );
+  load.repeat(async (client) => {
+    const { site, agent } = doors[client % doors.length] ?? assert.fail();
+    const value = randomUUID();
+    const { answer, error } = await load.ask(
+      site.call('POST', `${mount}/data/${value}`, { data: { value } }, { agent, token }),
+    );
+    if (answer === undefined) throw error;
+    if (answer.status === 200) names.push(value);
+    else
+      assert.ok(
+        UNACKNOWLEDGED.includes(answer.status),
+        `a write to ${mount}: ${answer.status} ${answer.text}`,
+      );
+    await load.rest(restMs);
+  }, CLIENTS);
+  await load
+    .reach(2 * CLIENTS)
     .then(action)
-    .finally(() => {
-      isOver = true;
-    });
-  await Promise.all([acting, ...clients]);
+    .finally(() => load.stop());
   return names;
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
+import { inParallel } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { operationToken, promote, type Site } from '../acceptance/site.ts';
@@ -54,14 +55,6 @@ export function assertNoComplaints(complaints: readonly string[]): void {
   );
 }
 
-async function each<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
-  let next = 0;
-  const worker = async (): Promise<void> => {
-    for (let item = items[next++]; item !== undefined; item = items[next++]) await work(item);
-  };
-  await Promise.all(Array.from({ length: PARALLEL }, worker));
-}
-
 /**
  * Sends a request, and retries on 503. A node can lose its lease on a busy machine, and that response says nothing about the
  * data.
@@ -88,7 +81,7 @@ export async function holdingsOf(site: ReadTarget, events: readonly Event[]): Pr
   const revocations = new Map<string, Event>();
   for (const event of events) if (event.kind === 'revoke') revocations.set(event.subject, event);
   try {
-    await each(events, async (event) => {
+    await inParallel(events, PARALLEL, async (event) => {
       if (event.kind === 'put') {
         const answer = await read(`secret/data/${event.subject}`, site.rootToken);
         if (answer.status === 200) {

@@ -1,11 +1,5 @@
 /** The requests of clients and the responses that they got. The checks compare clusters against this history. */
-
-/**
- *   acknowledged  the server said it was done
- *   refused       the server said it was not done
- *   unknown       no response, or one that says neither
- */
-export type Outcome = 'acknowledged' | 'refused' | 'unknown';
+import type { Outcome } from '../../tools/cluster/load.ts';
 
 export type Event = {
   readonly kind: 'put' | 'token' | 'revoke';

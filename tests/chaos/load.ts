@@ -1,12 +1,7 @@
-/**
- * Client load for fault scenarios: closed loop (the next request follows the response) and open loop (at a fixed rate, regardless
- * of responses).
- */
-
-import type { Answer } from '../../tools/cluster/api.ts';
-import { until } from '../../tools/cluster/node.ts';
+/** The clients of fault scenarios. They write secrets, create and revoke tokens, and record each request in a history. */
+import { Load } from '../../tools/cluster/load.ts';
 import type { Cleanup, Site } from '../acceptance/site.ts';
-import type { History, Outcome } from './history.ts';
+import type { Event, History } from './history.ts';
 import { Random } from './random.ts';
 import { Wire } from './wire.ts';
 
@@ -34,184 +29,48 @@ export type LoadOptions = {
 
 /** The maximum number of an open-loop client's requests in flight. */
 const OPEN_LOOP_WAITING_MAX = 64;
+/** After a failure, so that an unreachable server is not flooded. */
+const RETRY_MS = 20;
 
-/**
- * Returns what a response says about the request's effect. Refusals come before a commit. 500 and 502 mean that something failed,
- * possibly only the delivery of the response.
- */
-export function outcomeOf(answer: Answer): Outcome {
-  if (answer.status >= 200 && answer.status < 300) return 'acknowledged';
-  return answer.status < 500 || answer.status === 503 ? 'refused' : 'unknown';
-}
+export function startLoad(
+  world: Cleanup,
+  place: Target,
+  history: History,
+  seed: number,
+  options: LoadOptions,
+): Load {
+  const { name, clients = 2, rate = 0, waitingMax = OPEN_LOOP_WAITING_MAX, tokens = 0, indexed } = options;
+  const random = new Random(seed);
+  const wire = new Wire({ address: place.clients.address, caFile: place.site.node.tls.caFile });
+  const load = new Load(world, [wire]);
+  const liveTokens: string[] = [];
+  let count = 0;
 
-export class Load {
-  readonly #place: Target;
-  readonly #history: History;
-  readonly #options: LoadOptions;
-  readonly #random: Random;
-  readonly #wire: Wire;
-  readonly #tokens: string[] = [];
-  readonly #running: Promise<void>[] = [];
-  #count = 0;
-  #acknowledged = 0;
-  #failed = 0;
-  #waiting = 0;
-  #stopping = false;
-  #wake: (() => void) | undefined;
-
-  constructor(world: Cleanup, place: Target, history: History, seed: number, options: LoadOptions) {
-    world.after(() => this.#abandon());
-    this.#place = place;
-    this.#history = history;
-    this.#options = options;
-    this.#random = new Random(seed);
-    this.#wire = new Wire({
-      address: place.clients.address,
-      caFile: place.site.node.tls.caFile,
-    });
-  }
-
-  get acknowledged(): number {
-    return this.#acknowledged;
-  }
-
-  /** Requests that were refused or had no response. */
-  get failed(): number {
-    return this.#failed;
-  }
-
-  /** Requests that were sent and have no response yet. */
-  get waiting(): number {
-    return this.#waiting;
-  }
-
-  start(): this {
-    for (let i = 0; i < (this.#options.clients ?? 2); i++) this.#running.push(this.#closedLoop());
-    if ((this.#options.rate ?? 0) > 0) this.#running.push(this.#openLoop(this.#options.rate ?? 0));
-    return this;
-  }
-
-  /** Waits for `more` further acknowledgements. */
-  async reach(more: number): Promise<void> {
-    const wanted = this.#acknowledged + more;
-    await until(
-      () =>
-        `${wanted} acknowledgements of ${this.#options.name} (${this.#acknowledged}, ${this.#failed} failed)`,
-      async () => this.#acknowledged >= wanted,
-    );
-  }
-
-  /** Waits for `more` further requests that are refused or have no response. */
-  async reachFailures(more: number): Promise<void> {
-    const wanted = this.#failed + more;
-    await until(
-      () =>
-        `${wanted} failures of ${this.#options.name} (${this.#failed}, ${this.#acknowledged} acknowledged)`,
-      async () => this.#failed >= wanted,
-    );
-  }
-
-  /** Stops the clients, and waits for their last responses. */
-  async stop(): Promise<void> {
-    this.#stopping = true;
-    this.#wake?.();
-    await Promise.all(this.#running);
-    this.#wire.close();
-  }
-
-  /** Stops without waiting for responses: the server may be paused or unreachable. */
-  async #abandon(): Promise<void> {
-    this.#stopping = true;
-    this.#wake?.();
-    this.#wire.close();
-    await Promise.all(this.#running);
-  }
-
-  async #closedLoop(): Promise<void> {
-    while (!this.#stopping) {
-      // Retry an unreachable server after a short pause.
-      if (!(await this.#once())) await this.#pause(20);
-    }
-  }
-
-  async #openLoop(rate: number): Promise<void> {
-    const waiting = new Set<Promise<unknown>>();
-    while (!this.#stopping) {
-      if (waiting.size < (this.#options.waitingMax ?? OPEN_LOOP_WAITING_MAX)) {
-        const asked = this.#once();
-        waiting.add(asked);
-        asked.finally(() => waiting.delete(asked));
-      }
-      await this.#pause(1000 / rate);
-    }
-    await Promise.all(waiting);
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
-  }
-
-  async #once(): Promise<boolean> {
-    const dice = this.#random.next();
-    const tokens = this.#options.tokens ?? 0;
-    const number = this.#count++;
-    if (dice < tokens / 2) return this.#makeToken();
-    const victim = dice < tokens ? this.#tokens.shift() : undefined;
-    if (victim !== undefined) return this.#revoke(victim);
-    return this.#put(`${this.#options.name}/${number}`, `${this.#options.name} ${number} ${dice}`);
-  }
-
-  #put(path: string, value: string): Promise<boolean> {
-    return this.#ask('put', path, value, () =>
-      this.#wire.call('POST', `secret/data/${path}`, this.#place.site.rootToken, { data: { value } }),
-    );
-  }
-
-  #makeToken(): Promise<boolean> {
-    return this.#ask('token', '', '', () =>
-      this.#wire.call('POST', 'auth/token/create', this.#place.site.rootToken, {
-        policies: ['default'],
-        ttl: '1h',
-      }),
-    );
-  }
-
-  #revoke(token: string): Promise<boolean> {
-    return this.#ask('revoke', token, '', () =>
-      this.#wire.call('POST', 'auth/token/revoke', this.#place.site.rootToken, { token }),
-    );
-  }
-
-  async #ask(
-    kind: 'put' | 'token' | 'revoke',
-    subject: string,
-    value: string,
-    call: () => Promise<Answer>,
-  ): Promise<boolean> {
-    const after = await this.#head();
-    this.#waiting += 1;
-    const answer = await call().catch(() => undefined);
-    this.#waiting -= 1;
-    const outcome = answer === undefined ? 'unknown' : outcomeOf(answer);
-    const made = kind === 'token' && outcome === 'acknowledged' ? answer?.json.auth.client_token : undefined;
-    if (made !== undefined) this.#tokens.push(made);
-    const upTo = outcome === 'acknowledged' ? await this.#head() : undefined;
-    const place = this.#place.name;
-    this.#history.add({ kind, subject: made ?? subject, value, place, outcome, after, upTo });
-    if (outcome === 'acknowledged') this.#acknowledged += 1;
-    else this.#failed += 1;
-    return outcome === 'acknowledged';
-  }
-
-  async #head(): Promise<number | undefined> {
-    if (this.#options.indexed !== true) return undefined;
-    const answer = await this.#wire.call('GET', 'sys/replication/dr/status', '').catch(() => undefined);
+  const head = async (): Promise<number | undefined> => {
+    if (!indexed) return undefined;
+    const answer = await wire.call('GET', 'sys/replication/dr/status', '').catch(() => undefined);
     return answer?.status === 200 ? answer.json.data.last_wal : undefined;
-  }
+  };
+  /** Returns whether it was acknowledged. */
+  const post = async (path: string, body: object, kind: Event['kind'], subject = '', value = '') => {
+    const after = await head();
+    const { outcome, answer } = await load.ask(wire.call('POST', path, place.site.rootToken, body));
+    const isDone = outcome === 'acknowledged';
+    const created = kind === 'token' && isDone ? answer?.json.auth.client_token : undefined;
+    if (created !== undefined) liveTokens.push(created);
+    const upTo = isDone ? await head() : undefined;
+    history.add({ kind, subject: created ?? subject, value, place: place.name, outcome, after, upTo });
+    return isDone;
+  };
+  const once = (): Promise<boolean> => {
+    const [dice, number] = [random.next(), count++];
+    if (dice < tokens / 2) return post('auth/token/create', { policies: ['default'], ttl: '1h' }, 'token');
+    const token = dice < tokens ? liveTokens.shift() : undefined;
+    if (token !== undefined) return post('auth/token/revoke', { token }, 'revoke', token);
+    const [path, value] = [`${name}/${number}`, `${name} ${number} ${dice}`];
+    return post(`secret/data/${path}`, { data: { value } }, 'put', path, value);
+  };
+
+  load.repeat(async () => (await once()) || load.rest(RETRY_MS), clients);
+  return rate > 0 ? load.every(1000 / rate, once, waitingMax) : load;
 }

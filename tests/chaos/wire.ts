@@ -1,7 +1,7 @@
 /** An HTTPS client with keep-alive connections, for high request rates. */
 import { readFileSync } from 'node:fs';
-import { Agent, request } from 'node:https';
-import type { Answer } from '../../tools/cluster/api.ts';
+import { Agent } from 'node:https';
+import { type Answer, callApi } from '../../tools/cluster/api.ts';
 
 export type WireOptions = {
   /** `host:port`. */
@@ -32,48 +32,11 @@ export class Wire {
 
   /** Sends a request. Rejects on a timeout. */
   call(method: string, path: string, token: string, body?: unknown): Promise<Answer> {
-    const payload = body === undefined ? undefined : JSON.stringify(body);
-    return new Promise((resolve, reject) => {
-      const sent = request(
-        `https://${this.#options.address}/v1/${path}`,
-        {
-          method,
-          agent: this.#agent,
-          headers: {
-            ...(token !== '' && { 'x-vault-token': token }),
-            ...(payload !== undefined && {
-              'content-type': 'application/json',
-              'content-length': Buffer.byteLength(payload),
-            }),
-          },
-        },
-        (response) => {
-          const chunks: Buffer[] = [];
-          response.on('data', (chunk: Buffer) => chunks.push(chunk));
-          response.once('error', fail);
-          response.once('end', () => {
-            clearTimeout(timer);
-            const text = Buffer.concat(chunks).toString('utf8');
-            resolve({
-              status: response.statusCode ?? 0,
-              headers: response.headers,
-              text,
-              json: parsed(text),
-            });
-          });
-        },
-      );
-      const fail = (error: Error): void => {
-        clearTimeout(timer);
-        reject(error);
-      };
-      const timer = setTimeout(
-        () => sent.destroy(new Error(`${method} ${path}: no answer in time`)),
-        this.#options.timeoutMs ?? ANSWER_MS_MAX,
-      );
-      sent.once('error', fail);
-      sent.end(payload);
-    });
+    const { address, caFile, timeoutMs = ANSWER_MS_MAX } = this.#options;
+    // The signal also ends the wait for a connection.
+    const limits = { timeoutMs, signal: AbortSignal.timeout(timeoutMs) };
+    const to = { address: `https://${address}`, caFile, agent: this.#agent };
+    return callApi({ ...to, ...limits, ...(token !== '' && { token }) }, method, path, body);
   }
 
   close(): void {
@@ -86,12 +49,4 @@ export function wireTo(
   timeoutMs: number = ANSWER_MS_MAX,
 ): Wire {
   return new Wire({ address: new URL(node.address).host, caFile: node.tls.caFile, timeoutMs });
-}
-
-function parsed(text: string): Answer['json'] {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return {};
-  }
 }

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Load } from '../../tools/cluster/load.ts';
 import { ClusterNode, type NodeOptions } from '../../tools/cluster/node.ts';
 import { type Cleanup, follow, Site, startSite } from '../acceptance/site.ts';
 import { History } from './history.ts';
@@ -87,17 +88,8 @@ export class World implements Cleanup {
    * called at the end of the world at the latest.
    */
   inBackground(turn: () => Promise<void>): () => Promise<void> {
-    let going = true;
-    const done = (async () => {
-      while (going) await turn();
-    })();
-    done.catch(() => undefined);
-    const stop = (): Promise<void> => {
-      going = false;
-      return done;
-    };
-    this.after(() => stop().catch(() => undefined));
-    return stop;
+    const load = new Load(this).repeat(turn);
+    return () => load.stop();
   }
 
   /** Reports the progress of a long scenario. */

@@ -1,6 +1,8 @@
 /** The applications of a run: they write through the API, update the model, and read back what it holds. */
+
 import assert from 'node:assert/strict';
 import type { Answer } from '../../tools/cluster/api.ts';
+import { inParallel } from '../../tools/cluster/load.ts';
 import type { Random } from '../chaos/random.ts';
 import { ABSENT, type Holding, Model, REVOKED, VALID } from './model.ts';
 import type { Server } from './server.ts';
@@ -44,7 +46,9 @@ export class Clients {
     });
     await server.must('POST', 'pki/roles/web', { allow_any_name: true, key_type: 'ec', ttl: '100h' });
     const names = Array.from({ length: this.#bulk }, (_, at) => `${BULK}${at}`);
-    await inParallel(names, (name) => server.must('POST', `secret/data/${name}`, { data: { value: name } }));
+    await inParallel(names, REQUESTS_AT_ONCE, (name) =>
+      server.must('POST', `secret/data/${name}`, { data: { value: name } }),
+    );
     for (const name of names) this.model.startWith({ kind: 'secret', mount: 'secret', name });
   }
 
@@ -76,7 +80,7 @@ export class Clients {
 
   /** Reads `holdings`, and fails at the first that the model does not allow. */
   verify(server: Server, holdings: readonly Holding[]): Promise<void> {
-    return inParallel(holdings, async (holding) =>
+    return inParallel(holdings, REQUESTS_AT_ONCE, async (holding) =>
       this.model.saw(holding, await this.read(server, holding), server.node.name),
     );
   }
@@ -166,12 +170,4 @@ export class Clients {
   #pathOf({ mount, name }: Secret): string {
     return `${mount === 'moving' ? this.movingPath : mount}/data/${name}`;
   }
-}
-
-async function inParallel<T>(items: readonly T[], each: (item: T) => Promise<void>): Promise<void> {
-  const shared = items.values();
-  const worker = async (): Promise<void> => {
-    for (const item of shared) await each(item);
-  };
-  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, worker));
 }

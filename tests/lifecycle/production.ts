@@ -1,9 +1,8 @@
 /** The production shape in a run. Clients go through HAProxy, the runbook's operations use the on-call token, and the rest a login. */
-import { readFileSync, symlinkSync } from 'node:fs';
-import { Agent } from 'node:https';
+import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import type { Answer, ApiOptions } from '../../tools/cluster/api.ts';
+import { type Answer, type ApiOptions, keptAlive } from '../../tools/cluster/api.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
 import type { ClusterNode } from '../../tools/cluster/node.ts';
 import type { Deployment as Production } from '../../tools/cluster/production.ts';
@@ -56,7 +55,7 @@ class Host extends Server {
     super(node);
     this.label = label;
     this.#production = production;
-    const agent = new Agent({ ca: readFileSync(production.caFile), keepAlive: true });
+    const agent = keptAlive(production.caFile);
     this.#balancer = { address: production.publicAddress, agent };
   }
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { Agent } from 'node:https';
+import type { Agent } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Answer, type AnyJson, type ApiOptions, successOf } from '../../tools/cluster/api.ts';
+import { type Answer, type AnyJson, type ApiOptions, keptAlive, successOf } from '../../tools/cluster/api.ts';
 import { POLL_MS } from '../../tools/cluster/eventually.ts';
 import { type ClusterNode, until } from '../../tools/cluster/node.ts';
 import { Site } from '../../tools/cluster/site.ts';
@@ -29,7 +29,7 @@ export class Server extends Site {
   constructor(node: ClusterNode, chrootAddress?: string) {
     super(node);
     this.chrootAddress = chrootAddress;
-    this.#agent = new Agent({ ca: readFileSync(node.tls.caFile), keepAlive: true });
+    this.#agent = keptAlive(node.tls.caFile);
     this.#config = readFileSync(node.configFile, 'utf8');
   }
 

@@ -1,10 +1,10 @@
 /** A logged-in application that keeps writing through the load balancer, and remembers what was acknowledged. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { Agent } from 'node:https';
+import type { Agent } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Answer } from '../../tools/cluster/api.ts';
+import { type Answer, keptAlive } from '../../tools/cluster/api.ts';
+import { Load } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { type Deployment, isServed } from '../../tools/cluster/production.ts';
 
@@ -23,8 +23,7 @@ export class Writers {
   readonly #mount: string;
   /** Each secret has its path as its value. */
   readonly #acknowledged: string[] = [];
-  #running: readonly Promise<void>[] = [];
-  #isStopped = true;
+  #load = new Load();
   #lastFailure = '';
 
   constructor(deployment: Deployment, token: string, mount: string) {
@@ -34,13 +33,21 @@ export class Writers {
   }
 
   start(): void {
-    this.#isStopped = false;
-    this.#running = Array.from({ length: WRITERS }, () => this.#write());
+    const agents = Array.from({ length: WRITERS }, () => keptAlive(this.#deployment.caFile));
+    const load = new Load(
+      undefined,
+      agents.map((agent) => ({ close: () => agent.destroy() })),
+    );
+    this.#load = load.repeat(async (writer) => {
+      const start = performance.now();
+      if ((await this.#tryWrite(this.#newPath(), agents[writer])) !== 200) agents[writer]?.destroy();
+      // A slow host gets fewer writes.
+      await load.rest(Math.min(REST_MS_MAX, REST_MS + REST_FACTOR * (performance.now() - start)));
+    }, WRITERS);
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    await Promise.all(this.#running);
+  stop(): Promise<void> {
+    return this.#load.stop();
   }
 
   /** Waits for a write that starts after this call, and returns its path. */
@@ -79,7 +86,7 @@ export class Writers {
     const paths = [...this.#acknowledged];
     const left = paths.values();
     const reader = async () => {
-      const agent = this.#newAgent();
+      const agent = keptAlive(this.#deployment.caFile);
       for (const path of left) {
         const { status, text, json } = await this.read(path, this.token, agent);
         assert.equal(json.data?.data?.value, path, `${path} was acknowledged: ${status} ${text}`);
@@ -88,17 +95,6 @@ export class Writers {
     };
     await Promise.all(Array.from({ length: READERS }, reader));
     return paths.length;
-  }
-
-  async #write(): Promise<void> {
-    const agent = this.#newAgent();
-    while (!this.#isStopped) {
-      const start = performance.now();
-      if ((await this.#tryWrite(this.#newPath(), agent)) !== 200) agent.destroy();
-      // A slow host gets fewer writes.
-      await pause(Math.min(REST_MS_MAX, REST_MS + REST_FACTOR * (performance.now() - start)));
-    }
-    agent.destroy();
   }
 
   /** Returns the status, or 0 without a response. */
@@ -111,10 +107,6 @@ export class Writers {
     if (status === 200) this.#acknowledged.push(path);
     else this.#lastFailure = `${status} ${text}`;
     return status;
-  }
-
-  #newAgent(): Agent {
-    return new Agent({ ca: readFileSync(this.#deployment.caFile), keepAlive: true });
   }
 
   #newPath(): string {

@@ -10,6 +10,7 @@ export type ApiOptions = {
   readonly token?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
   /** By default each call has a connection of its own. */
   readonly agent?: Agent;
   /** Address of this machine that the call comes from. */
@@ -51,6 +52,11 @@ export function successOf(request: string, { status, text, json }: Answer): AnyJ
   return json;
 }
 
+/** An agent that keeps its connections. */
+export function keptAlive(caFile: string): Agent {
+  return new Agent({ ca: readFileSync(caFile), keepAlive: true });
+}
+
 const agents = new Map<string, Agent>();
 
 function agentFor(caFile: string): Agent {
@@ -71,6 +77,7 @@ export function callApi(options: ApiOptions, method: string, path: string, body?
         method,
         agent: options.agent ?? agentFor(options.caFile),
         timeout: options.timeoutMs ?? 60_000,
+        signal: options.signal,
         ...options.shows,
         ...(options.localAddress !== undefined && { localAddress: options.localAddress }),
         headers: {

@@ -17,7 +17,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms, needVault } from '../../../tools/need.ts';
 import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
 import { activate, activationToken, type Site, startPair } from '../site.ts';
-import { caBundleOf, clientOf, Load, operatorOf } from '../switchover-load.ts';
+import { caBundleOf, clientOf, FlawlessClients, operatorOf } from '../switchover-load.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
 const CLIENT = '127.0.0.9';
@@ -181,7 +181,7 @@ async function switchUnderLoad(
   await a.must('POST', 'auth/cert/certs/web', { certificate: web.pem, ...bound });
   const { log, addresses } = await startBalancer(t, folder, sites, first.length > 1 ? '?standbyok=true' : '');
 
-  const load = new Load(t);
+  const load = new FlawlessClients(t);
   const shown = clientOf(t, addresses.tcp, { ca, localAddress: CLIENT, cert: web.pem, key: web.keyPem });
   const token = (await shown('POST', 'auth/cert/login', {})).auth.client_token;
   const logs: (() => string)[] = [];

@@ -1,9 +1,8 @@
 /** A cluster of several real nodes over one PostgreSQL, and clients that write to all of them while things break. */
 import assert from 'node:assert/strict';
-import { setTimeout as pause } from 'node:timers/promises';
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
-import type { Answer } from '../../../tools/cluster/api.ts';
 import { Cluster } from '../../../tools/cluster/cluster.ts';
+import { inParallel, Load, type Outcome, type Told } from '../../../tools/cluster/load.ts';
 import { activeOf, healthOf, type NodeOptions, until } from '../../../tools/cluster/node.ts';
 import { insist } from '../../../tools/cluster/site.ts';
 import { type Cleanup, type Site, startUninitialized } from '../site.ts';
@@ -68,106 +67,63 @@ export async function becomesStandby(site: Site): Promise<void> {
   await until(`${site.node.name} stands by`, async () => (await healthOf(site.node)) === 429);
 }
 
-/** The outcome of a write, as reported to its client. */
-type WriteOutcome = 'acknowledged' | 'did nothing' | 'unknown';
-
-export type Writers = {
-  /** Writes that were acknowledged so far. */
-  count(): number;
-  /** Stops the writers, and compares their responses with the cluster's data. Returns the longest time without a write, in ms. */
-  verify(
-    reader: Site,
-  ): Promise<{ readonly writes: number; readonly unknown: number; readonly longestMs: number }>;
-};
-
 /** How long a client waits for a node that may be paused, in ms. */
 const ANSWER_MS_MAX = 2_500;
+const VERSIONS: Readonly<Record<Outcome, readonly number[]>> = {
+  acknowledged: [1],
+  refused: [0],
+  unknown: [0, 1],
+};
 
-/** Starts clients that continuously write below `folder`, to all nodes except those that recently failed to respond. */
-export function startWriters(
-  t: Cleanup,
-  { sites }: Pick<Nodes, 'sites'>,
-  many: number,
-  folder: string,
-): Writers {
-  const fates = new Map<string, WriteOutcome>();
-  const silent = new Set<Site>();
-  let over = false;
-  // After a failure they would keep the process alive.
-  t.after(async () => {
-    over = true;
-  });
-  let written = 0;
-  let last = performance.now();
-  let longestMs = 0;
-  /** Polls a failed node until it is healthy, as a load balancer does. */
-  const listen = async (site: Site): Promise<void> => {
-    silent.add(site);
-    while (!over && ![200, 429].includes((await healthOf(site.node)) ?? 0)) await pause(50);
-    silent.delete(site);
-  };
-  const write = async (writer: number): Promise<void> => {
-    for (let turn = 0; !over; turn++) {
-      const site = sites[(writer + turn) % sites.length];
-      assert.ok(site !== undefined);
-      if (silent.has(site)) {
-        if (silent.size === sites.length) await pause(10);
-        continue;
-      }
-      const path = `${folder}/${writer}/${turn}`;
-      const fate = await outcomeOf(
-        site.call('POST', `secret/data/${path}`, { data: { turn } }, { timeoutMs: ANSWER_MS_MAX }),
+/** Clients that continuously write below `folder`, to all nodes except those that recently failed to respond. */
+export class Writers extends Load {
+  readonly #outcomes = new Map<string, Outcome>();
+  readonly #silent = new Set<Site>();
+
+  constructor(t: Cleanup, { sites }: Pick<Nodes, 'sites'>, many: number, folder: string) {
+    super(t);
+    this.repeat(async (writer, turn) => {
+      const site = sites[(writer + turn) % sites.length] ?? assert.fail();
+      if (!this.#silent.has(site)) await this.#write(site, `${folder}/${writer}/${turn}`);
+      else if (this.#silent.size === sites.length) await this.rest(10);
+    }, many);
+  }
+
+  /** Stops the writers, and compares their responses with the cluster's data. Returns how many outcomes are unknown. */
+  async verify(reader: Site): Promise<number> {
+    await this.stop();
+    await inParallel([...this.#outcomes], 8, async ([path, outcome]) => {
+      const found = await reader.call('GET', `secret/metadata/${path}`);
+      const versions = found.status === 404 ? 0 : found.json.data.current_version;
+      assert.ok(
+        VERSIONS[outcome].includes(versions),
+        `${path} has ${versions} versions, and its write was ${outcome}`,
       );
-      fates.set(path, fate);
-      if (fate !== 'acknowledged') void listen(site);
-      if (fate === 'acknowledged') {
-        const now = performance.now();
-        longestMs = Math.max(longestMs, now - last);
-        last = now;
-        written += 1;
-      }
-    }
-  };
-  const writers = Array.from({ length: many }, (_, writer) => write(writer));
-  return {
-    count: () => written,
-    async verify(reader) {
-      over = true;
-      await Promise.all(writers);
-      const paths = [...fates.keys()];
-      const look = async (): Promise<void> => {
-        for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
-          const found = await reader.call('GET', `secret/metadata/${path}`);
-          const versions = found.status === 404 ? 0 : found.json.data.current_version;
-          const fate = fates.get(path);
-          const expected = { acknowledged: [1], 'did nothing': [0], unknown: [0, 1] }[fate ?? 'unknown'];
-          assert.ok(
-            expected.includes(versions),
-            `${path} has ${versions} versions, and its client was told: ${fate}`,
-          );
-        }
-      };
-      await Promise.all(Array.from({ length: 8 }, look));
-      const unknown = [...fates.values()].filter((fate) => fate === 'unknown').length;
-      return { writes: written, unknown, longestMs: Math.round(longestMs) };
-    },
-  };
-}
+    });
+    return [...this.#outcomes.values()].filter((outcome) => outcome === 'unknown').length;
+  }
 
-async function outcomeOf(call: Promise<Answer>): Promise<WriteOutcome> {
-  try {
-    const { status, text } = await call;
-    if (status === 200) return 'acknowledged';
-    assert.ok(status === 502 || status === 503, `${status} ${text}`);
-    return status === 503 ? 'did nothing' : 'unknown';
-  } catch (error) {
-    if (error instanceof assert.AssertionError) throw error;
-    return (error as { readonly code?: unknown }).code === 'ECONNREFUSED' ? 'did nothing' : 'unknown';
+  async #write(site: Site, path: string): Promise<void> {
+    const outcome = outcomeOf(
+      await this.ask(
+        site.call('POST', `secret/data/${path}`, { data: { path } }, { timeoutMs: ANSWER_MS_MAX }),
+      ),
+    );
+    this.#outcomes.set(path, outcome);
+    if (outcome !== 'acknowledged') void this.#avoid(site);
+  }
+
+  /** Polls a failed node until it is healthy, as a load balancer does. */
+  async #avoid(site: Site): Promise<void> {
+    this.#silent.add(site);
+    while (!this.isStopped && ![200, 429].includes((await healthOf(site.node)) ?? 0)) await this.rest(50);
+    this.#silent.delete(site);
   }
 }
 
-/** Waits until `writers` have written more. */
-export async function waitForWrites(writers: Writers, more = 40): Promise<void> {
-  const enough = writers.count() + more;
-  await until('clients write again', async () => writers.count() >= enough);
+/** Only an unavailable cluster may fail a write, and one without a connection has done nothing. */
+function outcomeOf({ outcome, answer, error }: Told): Outcome {
+  if (answer === undefined) return Object(error).code === 'ECONNREFUSED' ? 'refused' : outcome;
+  assert.ok([200, 502, 503].includes(answer.status), `${answer.status} ${answer.text}`);
+  return outcome;
 }

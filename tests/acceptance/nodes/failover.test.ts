@@ -4,10 +4,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../site.ts';
-import { becomesStandby, startNodes, startWriters, waitForWrites } from './cluster.ts';
+import { becomesStandby, startNodes, Writers } from './cluster.ts';
 import { assertIntact } from './handover.ts';
 
 const NODES = 3;
+/** Between two events. */
+const WRITES = 40;
 const WRITERS = 6;
 
 async function startAgain(site: Site): Promise<void> {
@@ -43,31 +45,33 @@ test('a lost active node is replaced, and no write is lost or done twice', async
   const nodes = await startNodes(t, NODES);
   for (const [how, lose] of Object.entries(LOSSES)) {
     await t.test(`the active node ${how}`, async (step) => {
-      const writers = startWriters(step, nodes, WRITERS, how.replaceAll(' ', '-'));
-      await waitForWrites(writers);
+      const writers = new Writers(step, nodes, WRITERS, how.replaceAll(' ', '-'));
+      await writers.reach(WRITES);
       const old = await nodes.active();
       const back = await lose(old);
       await until('another node is active', async () => (await nodes.active()) !== old);
-      await waitForWrites(writers);
+      await writers.reach(WRITES);
       await back();
       await becomesStandby(old);
-      await waitForWrites(writers);
-      const { writes, unknown, longestMs } = await writers.verify(old);
-      step.diagnostic(`${writes} writes, ${unknown} of unknown fate, longest pause ${longestMs} ms`);
+      await writers.reach(WRITES);
+      const unknown = await writers.verify(old);
+      step.diagnostic(
+        `${writers.acknowledged} writes, ${unknown} of unknown fate, longest pause ${writers.longestPauseMs} ms`,
+      );
     });
   }
   await t.test('all nodes are started again, one of them unsealed late', async (step) => {
-    const writers = startWriters(step, nodes, WRITERS, 'all');
-    await waitForWrites(writers);
+    const writers = new Writers(step, nodes, WRITERS, 'all');
+    await writers.reach(WRITES);
     await Promise.all(nodes.sites.map(({ node }) => node.stop('SIGKILL')));
     await Promise.all(nodes.sites.map(({ node }) => node.start()));
     const [late, ...others] = nodes.sites;
     assert.ok(late !== undefined);
     for (const site of others) await site.unseal();
-    await waitForWrites(writers);
+    await writers.reach(WRITES);
     await late.unseal();
     await becomesStandby(late);
-    await waitForWrites(writers);
+    await writers.reach(WRITES);
     await writers.verify(late);
     await assertIntact(nodes);
   });

@@ -1,9 +1,10 @@
 /** The clients of one run, at every node: some share registers, others write keys and tokens of their own. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import type { Site } from '../../acceptance/site.ts';
 import type { History } from '../history.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import { Random } from '../random.ts';
 import { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
@@ -31,9 +32,7 @@ export class Clients {
       const { name, host, apiPort } = site.node;
       const address = `${host}:${apiPort}`;
       const options = { name: `${folder}/${name}`, clients: 0, rate: RATE, waitingMax: 1, tokens: 0.2 };
-      this.#loads.push(
-        new Load(world, { name, site, clients: { address } }, history, seed(), options).start(),
-      );
+      this.#loads.push(startLoad(world, { name, site, clients: { address } }, history, seed(), options));
       return this.#doorTo(site, address, folder);
     });
     this.registers = new Registers(doors, new Random(seed()), sleep);

@@ -2,7 +2,7 @@
  * Clients of the first primary that must lose nothing in a failover: a fleet that renews its tokens, and a writer of a
  * synchronous mount.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { Load } from '../../../tools/cluster/load.ts';
 import { settledAnswer } from '../check.ts';
 import type { World } from '../world.ts';
 import { type ProductionPair, SYNCHRONOUS_MOUNT } from './production-pair.ts';
@@ -23,10 +23,7 @@ export class Fleet {
   constructor(world: World, pair: ProductionPair, name: string) {
     this.#pair = pair;
     const { wires } = pair.directEntrance(pair.primary);
-    const pending: Promise<unknown>[] = [];
-    let turn = 0;
-    const stopSending = world.inBackground(async () => {
-      turn += 1;
+    const load = new Load(world, wires).every(INTERVAL_MS, (turn) => {
       const [wire, sentMs] = [wires[turn % wires.length], performance.now()];
       const token = pair.fleetTokens[turn % pair.fleetTokens.length] ?? '';
       const path = `${SYNCHRONOUS_MOUNT}/${name}-${turn}`;
@@ -36,14 +33,9 @@ export class Fleet {
       const write = wire?.call('POST', path, pair.appToken, { value: path }).then(({ status }) => {
         if (status === 204) this.#written.push(path);
       });
-      pending.push(Promise.allSettled([renewal, write]));
-      await sleep(INTERVAL_MS);
+      return Promise.allSettled([renewal, write]);
     });
-    this.stop = async () => {
-      await stopSending();
-      await Promise.all(pending);
-      for (const wire of wires) wire.close();
-    };
+    this.stop = () => load.stop();
   }
 
   /** After `stop`, when the pair is armed. */

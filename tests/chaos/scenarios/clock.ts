@@ -5,7 +5,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, put } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkNothingLost } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { withClockOf } from '../tool-launch.ts';
 import type { RelayedSite } from '../world.ts';
@@ -41,7 +41,7 @@ export const clockScenario: Scenario = {
       (await place.site.call('GET', 'auth/token/lookup-self', undefined, { token: value })).status === 200;
     const short = await token('30m');
     const long = await token('6h');
-    const load = new Load(world, a, history, world.seed, { name: `clock-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `clock-${world.seed}`, clients: 2 });
     for (let i = 0; i < rounds; i++) {
       setA(world.random.pick([-HOUR / 4, HOUR / 4, 0]));
       setB(world.random.pick([-HOUR, HOUR, 0]));

@@ -9,12 +9,12 @@ import { promote, put } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
 import { fenced } from '../failover-steps.ts';
 import type { History } from '../history.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import type { RelayedSite, World } from '../world.ts';
 
 async function write(world: World, place: RelayedSite, history: History, name: string): Promise<void> {
-  const load = new Load(world, place, history, world.seed, { name, clients: 2, tokens: 0.1 }).start();
+  const load = startLoad(world, place, history, world.seed, { name, clients: 2, tokens: 0.1 });
   await load.reach(20);
   await load.stop();
 }
@@ -116,7 +116,7 @@ export const cloneSecondaryScenario: Scenario = {
     await settled(a.site, b.site);
     await twin.site.node.start();
     await twin.site.unseal();
-    const load = new Load(world, a, history, world.seed, { name: `twins-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `twins-${world.seed}`, clients: 2 });
     await load.reach(30);
     await until('the twin is refused', async () => (await twin.site.drStatus()).last_error !== undefined);
     await load.stop();
@@ -154,7 +154,7 @@ export const clonePrimaryScenario: Scenario = {
     await settled(a.site, b.site);
     const more = world.random.pick([0, 200]);
     const other = world.history();
-    const load = new Load(world, twin, other, world.seed, { name: `twin-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, twin, other, world.seed, { name: `twin-${world.seed}`, clients: 2 });
     await load.reach(5 + more);
     await load.stop();
     // The route to the primary now ends at the twin.

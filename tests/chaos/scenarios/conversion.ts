@@ -7,7 +7,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { follow, put, type Site } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import { buildOf } from '../other-build.ts';
 import type { Scenario } from '../scenario.ts';
 import { empty, fill, smallDisk } from '../small-disk.ts';
@@ -86,7 +86,7 @@ async function restart(site: Site, launch: Launch): Promise<void> {
 
 async function writeSome(world: World, place: RelayedSite, history: History): Promise<void> {
   const options = { name: `conversion-${world.tally.cycles++}`, clients: 2, tokens: 0.1 };
-  const load = new Load(world, place, history, world.seed, options).start();
+  const load = startLoad(world, place, history, world.seed, options);
   await load.reach(20);
   await load.stop();
 }

@@ -7,7 +7,7 @@ import { promote, type Site } from '../../acceptance/site.ts';
 import { assertNoComplaints, Broken, checkBoth, checkNothingLost } from '../check.ts';
 import { type Damage, damage, type FileKind } from '../damage.ts';
 import type { History } from '../history.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { Wire } from '../wire.ts';
 import type { RelayedSite, World } from '../world.ts';
@@ -94,7 +94,7 @@ async function prepare(
   name: string,
   writes = 60,
 ): Promise<void> {
-  const load = new Load(world, a, history, world.seed, { name, clients: 4 }).start();
+  const load = startLoad(world, a, history, world.seed, { name, clients: 4 });
   await load.reach(writes);
   await load.stop();
   await settled(a.site, b.site);

@@ -13,7 +13,7 @@ import {
 } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { empty, fill, smallDisk } from '../small-disk.ts';
 import { withSyncFaults } from '../tool-launch.ts';
@@ -173,7 +173,7 @@ export const diskFullScenario: Scenario = {
 
     // The secondary runs out of space: the primary goes on.
     fill(b.site, 1_000_000);
-    const load = new Load(world, a, history, world.seed, { name: `load-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `load-${world.seed}`, clients: 2 });
     await load.reach(30);
     for (let i = 0; i < 10; i++) await put(a.site, `blob-${world.seed}/${i}`, 'y'.repeat(200_000));
     await load.stop();
@@ -229,7 +229,7 @@ export const slowDiskScenario: Scenario = {
       await place.site.restart();
     }
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, { name: `slow-${world.seed}`, clients: 8 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `slow-${world.seed}`, clients: 8 });
     await load.reach(60);
     await load.stop();
     if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed on a slow disk`]);
@@ -260,10 +260,10 @@ export const syncErrorScenario: Scenario = {
       node.mayExit = true;
       // The one that fails may already be part of the start.
       await victim.site.restart().catch(() => undefined);
-      const load = new Load(world, a, history, world.seed + round, {
+      const load = startLoad(world, a, history, world.seed + round, {
         name: `eio-${world.seed}-${round}`,
         clients: 2,
-      }).start();
+      });
       const code = await node.ended();
       if (code !== 1) assertNoComplaints([`it ended with ${code} after a failed sync`]);
       await load.stop();

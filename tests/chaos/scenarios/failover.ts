@@ -2,7 +2,7 @@
 import { promote, rejoin } from '../../acceptance/site.ts';
 import { checkEqual, checkExactLoss, strandedSetsOf } from '../check.ts';
 import { demoteFenced, fenced } from '../failover-steps.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 
 export const failoverScenario: Scenario = {
@@ -19,13 +19,13 @@ export const failoverScenario: Scenario = {
       const history = world.history();
       // With one client the index of each acknowledgement is known.
       const alone = round % 2 === 0;
-      const load = new Load(world, primary, history, world.seed + round, {
+      const load = startLoad(world, primary, history, world.seed + round, {
         name,
         clients: alone ? 1 : 3,
         rate: alone ? 0 : 50,
         tokens: 0.2,
         indexed: alone,
-      }).start();
+      });
       await load.reach(world.random.between(5, 20));
       // Keep WAL entries from replicating: the link is blocked in one of three ways, or is only narrow or slow.
       const way = world.random.pick(['stalled', 'halved', 'reset', 'narrow', 'slow'] as const);

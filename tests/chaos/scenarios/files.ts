@@ -4,7 +4,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { put } from '../../acceptance/site.ts';
 import { checkBoth } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { withFewFiles } from '../tool-launch.ts';
 import type { World } from '../world.ts';
@@ -48,7 +48,7 @@ export const fewFilesScenario: Scenario = {
     await a.site.restart();
     await settled(a.site, b.site);
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, { name: `files-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `files-${world.seed}`, clients: 2 });
     await load.reach(20);
     const idle = await idleConnections(world, a.site.node.apiPort, 3 * FILES);
     // Clients with open connections keep working, and so does replication.

@@ -6,7 +6,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { needDescriptors } from '../../../tools/need.ts';
 import { put } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkEqual } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { squeezed } from '../squeeze.ts';
 import { Wire } from '../wire.ts';
@@ -75,7 +75,7 @@ export const idleConnectionsScenario: Scenario = {
     needDescriptors(2 * IDLE);
     const { a, b } = await world.pair();
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, { name: `idle-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `idle-${world.seed}`, clients: 2 });
     await load.reach(20);
     const beating = pollHealth(world, a);
     const begun = performance.now();
@@ -225,10 +225,10 @@ export const memoryScenario: Scenario = {
     await a.site.restart();
     await settled(a.site, b.site);
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, {
+    const load = startLoad(world, a, history, world.seed, {
       name: `tight-${world.seed}`,
       clients: 4,
-    }).start();
+    });
     await load.reach(20);
     const blob = 'z'.repeat(900_000);
     const answers = await Promise.all(
@@ -265,7 +265,7 @@ export const processorScenario: Scenario = {
     b.site.node.launch = squeezed(world, { memoryBytes: 512 * 1024 * 1024, processorShare: 0.1 });
     await b.site.restart();
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, { name: `weak-${world.seed}`, clients: 4 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `weak-${world.seed}`, clients: 4 });
     await load.reach(300);
     await load.stop();
     if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed because the secondary is slow`]);

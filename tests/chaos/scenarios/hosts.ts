@@ -4,7 +4,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { follow, promote, rejoin, type Site, startSite } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth } from '../check.ts';
 import { runInside } from '../inside.ts';
-import { Load, type Target } from '../load.ts';
+import { startLoad, type Target } from '../load.ts';
 import type { Lan } from '../namespaces.ts';
 import type { Scenario } from '../scenario.ts';
 import type { World } from '../world.ts';
@@ -61,11 +61,10 @@ async function story(world: World, lan: Lan): Promise<string> {
   ];
   for (const fault of faults) {
     fault.make(lan);
-    const load = new Load(world, a, history, world.seed, {
+    const load = startLoad(world, a, history, world.seed, {
       name: `host-${seen.length}`,
       clients: 2,
     });
-    load.start();
     await load.reach(50);
     await sleep(1000);
     await load.stop();

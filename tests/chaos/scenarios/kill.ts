@@ -1,6 +1,6 @@
 /** C1: kill -9 at random moments of either side or both, under writers. */
 import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import type { RelayedSite } from '../world.ts';
 
@@ -27,12 +27,12 @@ export const killScenario: Scenario = {
     let checked = 0;
     const kills = { primary: 0, secondary: 0, both: 0 };
     for (let round = 0; round < rounds; round++) {
-      const load = new Load(world, a, history, world.seed + round, {
+      const load = startLoad(world, a, history, world.seed + round, {
         name: `kill-${world.seed}-${round}`,
         clients: 3,
         rate: round % 2 === 0 ? 50 : 0,
         tokens: 0.1,
-      }).start();
+      });
       await load.reach(random.between(5, 30));
       await new Promise((resolve) => setTimeout(resolve, random.between(0, MOMENT_MS_MAX)));
       const whom = random.pick(['primary', 'primary', 'secondary', 'both'] as const);

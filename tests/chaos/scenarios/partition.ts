@@ -1,10 +1,11 @@
 /** C3 and C4 by the relay: links that are cut, in one direction, again and again, or only slow. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { assertNoComplaints, checkBoth } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import { atDistance } from '../relay.ts';
 import type { Scenario } from '../scenario.ts';
 import type { RelayedSite, World } from '../world.ts';
@@ -120,11 +121,11 @@ function partition(cuts: readonly Cut[], name: string, about: string): Scenario 
       const seen: string[] = [];
       for (let round = 0; round < rounds; round++) {
         for (const cut of cuts) {
-          const load = new Load(world, a, history, world.seed + round, {
+          const load = startLoad(world, a, history, world.seed + round, {
             name: `cut-${world.seed}-${seen.length}`,
             clients: 2,
             tokens: 0.05,
-          }).start();
+          });
           await load.reach(10);
           await cut.make({ a, b, load }, world);
           await load.reach(10);
@@ -170,10 +171,10 @@ export const clientPartitionScenario: Scenario = {
   async run(world, rounds) {
     const { a, b } = await world.pair();
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, {
+    const load = startLoad(world, a, history, world.seed, {
       name: `clients-${world.seed}`,
       clients: CLIENTS,
-    }).start();
+    });
     for (let round = 0; round < rounds; round++) {
       await load.reach(20);
       // The responses to requests in flight are lost in any case.
@@ -182,7 +183,7 @@ export const clientPartitionScenario: Scenario = {
       a.clients.partition();
       await settled(a.site, b.site);
       a.clients.reset();
-      await load.reachFailures(CLIENTS);
+      await load.reach(CLIENTS, 'failed');
       a.clients.heal();
       world.tally.cycles += 1;
     }
@@ -206,10 +207,10 @@ export const slowLinkScenario: Scenario = {
     for (const profile of profiles) {
       atDistance(a.links, profile);
       a.links.both({ bytesPerSecond: 125_000 });
-      const load = new Load(world, a, history, world.seed, {
+      const load = startLoad(world, a, history, world.seed, {
         name: `slow-${world.seed}-${profile}`,
         clients: 2,
-      }).start();
+      });
       await load.reach(100);
       const [one, two] = [await a.site.drStatus(), await b.site.drStatus()];
       const shown: number = two.lag_records;
@@ -228,7 +229,7 @@ export const slowLinkScenario: Scenario = {
       seen.push(`${profile}: lag ${truth} records, equal after ${Math.round(performance.now() - begun)} ms`);
     }
     a.links.partition();
-    const load = new Load(world, a, history, world.seed, { name: `lag-${world.seed}`, clients: 1 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `lag-${world.seed}`, clients: 1 });
     await load.reach(10);
     await load.stop();
     const first = (await b.site.drStatus()).lag_seconds;

@@ -5,7 +5,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { promote, put, rejoin } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkEqual, checkExactLoss, strandedSetsOf } from '../check.ts';
 import { demoteFenced, fenced } from '../failover-steps.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 
 export const zombieScenario: Scenario = {
@@ -20,11 +20,11 @@ export const zombieScenario: Scenario = {
     for (let round = 0; round < rounds; round++) {
       const name = `zombie-${world.seed}-${round}`;
       const history = world.history();
-      const load = new Load(world, primary, history, world.seed + round, {
+      const load = startLoad(world, primary, history, world.seed + round, {
         name,
         clients: 2,
         tokens: 0.1,
-      }).start();
+      });
       await load.reach(20);
       if (world.random.chance(0.5)) {
         primary.links.partition();
@@ -54,7 +54,7 @@ export const zombieScenario: Scenario = {
         if (answer.status !== 503)
           assertNoComplaints([`a fenced primary answered a write with ${answer.status}`]);
       }
-      await load.reachFailures(10);
+      await load.reach(10, 'failed');
       await load.stop();
       const last = (await primary.site.drStatus()).last_wal;
       const oldHead = await demoteFenced(primary);
@@ -81,10 +81,10 @@ export const pauseScenario: Scenario = {
     const history = world.history();
     let stood = 0;
     for (let round = 0; round < rounds; round++) {
-      const load = new Load(world, a, history, world.seed + round, {
+      const load = startLoad(world, a, history, world.seed + round, {
         name: `pause-${world.seed}-${round}`,
         clients: 2,
-      }).start();
+      });
       await load.reach(10);
       const victim = round % 2 === 0 ? a : b;
       // One pause outlasts the link's timeout.

@@ -1,7 +1,7 @@
 /** Planned switchovers under load: demote, promote, rejoin. Nothing acknowledged may be lost (R11). */
 import { demoteDrained, promote, rejoin } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 
 export const switchoverScenario: Scenario = {
@@ -16,12 +16,12 @@ export const switchoverScenario: Scenario = {
     let gaps = 0;
     let checked = 0;
     for (let round = 0; round < rounds; round++) {
-      const load = new Load(world, primary, history, world.seed + round, {
+      const load = startLoad(world, primary, history, world.seed + round, {
         name: `switch-${world.seed}-${round}`,
         clients: 3,
         rate: 50,
         tokens: 0.1,
-      }).start();
+      });
       await load.reach(world.random.between(10, 40));
       const begun = performance.now();
       await demoteDrained(primary.site, standby.site);

@@ -7,7 +7,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { activationToken, operationToken, put } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
-import { Load } from '../load.ts';
+import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import type { RelayedSite, World } from '../world.ts';
 
@@ -39,7 +39,7 @@ export const tlsRotationScenario: Scenario = {
   async run(world, rounds) {
     const { a, b } = await world.pair();
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, { name: `tls-${world.seed}`, clients: 2 }).start();
+    const load = startLoad(world, a, history, world.seed, { name: `tls-${world.seed}`, clients: 2 });
     await load.reach(10);
     let handshakes = 0;
     for (let i = 0; i < rounds; i++) {
@@ -139,10 +139,10 @@ export const tlsStrangersScenario: Scenario = {
     );
 
     const history = world.history();
-    const load = new Load(world, a, history, world.seed, {
+    const load = startLoad(world, a, history, world.seed, {
       name: `strangers-${world.seed}`,
       clients: 1,
-    }).start();
+    });
     await load.reach(10);
     const begun = performance.now();
     await a.site.must('POST', 'sys/replication/dr/primary/revoke-secondary', { id: 'second' });

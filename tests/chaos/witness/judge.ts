@@ -3,7 +3,7 @@
  * log or code of the product. All times come from one monotonic clock. A request took effect between `sentMs` and `answeredMs`,
  * so the rules about order and loss use the end that a slow client cannot turn into a complaint.
  */
-import type { Outcome } from '../history.ts';
+import type { Outcome } from '../../../tools/cluster/load.ts';
 
 export type Request = {
   /** A `key` is a new transit key. */

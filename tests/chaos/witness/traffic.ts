@@ -1,9 +1,9 @@
 /** Open-loop clients that never retry: a request that hangs delays no other. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import assert from 'node:assert/strict';
 import { messageOf } from '@holdfast/api/values';
 import type { Answer } from '../../../tools/cluster/api.ts';
+import { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { outcomeOf } from '../load.ts';
 import type { Wire } from '../wire.ts';
 import type { World } from '../world.ts';
 import { isStored, type Request } from './judge.ts';
@@ -30,21 +30,18 @@ export class Traffic {
   readonly requests: Request[] = [];
   readonly #name: string;
   readonly #kinds: readonly Request['kind'][];
-  readonly #entrances: readonly Entrance[];
-  readonly #pending: Promise<void>[] = [];
-  readonly #stopSending: () => Promise<void>;
+  readonly #load: Load;
+  #sent = 0;
 
   /** `name` is part of every path. */
   constructor(world: World, name: string, entrances: readonly Entrance[], hasKeys = true) {
     this.#kinds = hasKeys ? KINDS : KINDS.filter((kind) => kind !== 'key');
     this.#name = name;
-    this.#entrances = entrances;
-    let turn = 0;
-    this.#stopSending = world.inBackground(async () => {
-      for (const entrance of entrances) this.#pending.push(this.#send(entrance, turn));
-      turn += 1;
-      await sleep(INTERVAL_MS);
-    });
+    this.#load = new Load(
+      world,
+      entrances.flatMap(({ wires }) => wires),
+    );
+    for (const entrance of entrances) this.#load.every(INTERVAL_MS, (turn) => this.#send(entrance, turn));
   }
 
   /** Waits until one of `sites` has served a whole cycle of requests that are sent from now on. */
@@ -75,10 +72,8 @@ export class Traffic {
   }
 
   /** Ends when every request has its outcome. */
-  async stop(): Promise<void> {
-    await this.#stopSending();
-    await Promise.all(this.#pending);
-    for (const wire of this.#entrances.flatMap(({ wires }) => wires)) wire.close();
+  stop(): Promise<void> {
+    return this.#load.stop();
   }
 
   #fromNow(site: string): () => readonly Request[] {
@@ -88,7 +83,7 @@ export class Traffic {
 
   async #send({ wires, token, siteOf }: Entrance, turn: number): Promise<void> {
     const kind = this.#kinds[turn % this.#kinds.length] ?? 'write';
-    const subject = `${this.#name}-${this.#pending.length}`;
+    const subject = `${this.#name}-${this.#sent++}`;
     const { method, path, body } = {
       write: { method: 'POST', path: `secret/data/${subject}`, body: { data: { value: subject } } },
       // The first encryption creates the key.
@@ -96,16 +91,10 @@ export class Traffic {
       read: { method: 'GET', path: READ_PATH, body: undefined },
     }[kind];
     const sentMs = performance.now();
-    let failure = '';
-    const answer = await wires[turn % wires.length]
-      ?.call(method, path, token, body)
-      .catch((error: unknown) => {
-        failure = messageOf(error);
-        return undefined;
-      });
-    const outcome = answer === undefined ? 'unknown' : outcomeOf(answer);
-    if (answer !== undefined && outcome !== 'acknowledged')
-      failure = `${answer.status} ${answer.text.trim()}`;
+    const wire = wires[turn % wires.length] ?? assert.fail('the entrance has no connection');
+    const { outcome, answer, error } = await this.#load.ask(wire.call(method, path, token, body));
+    const said = answer === undefined ? messageOf(error) : `${answer.status} ${answer.text.trim()}`;
+    const failure = outcome === 'acknowledged' ? '' : said;
     const times = { sentMs, answeredMs: performance.now() };
     this.requests.push({
       kind,

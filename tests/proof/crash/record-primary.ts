@@ -6,7 +6,7 @@
 import { until } from '../../../tools/cluster/node.ts';
 import { type Cleanup, type Site, startSite } from '../../acceptance/site.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
-import { Load } from './load.ts';
+import { LargeWrites } from './large-writes.ts';
 import type { Mode, Recording, RoleChange } from './recording.ts';
 import { DISK_MIB, Tracer } from './traced.ts';
 
@@ -17,7 +17,7 @@ export async function recordPrimary(t: Cleanup, output: string, writes: number):
   const site = await startSite(t, 'recorded', { shares: 1, threshold: 1, dataFolder, launch: tracer.launch });
   const initialized = Date.now();
   await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  const load = new Load(() => site);
+  const load = new LargeWrites(() => site);
   const roles: RoleChange[] = [];
   const changeRole = async (mode: Mode, path: string): Promise<void> => {
     const asked = Date.now();

@@ -4,7 +4,7 @@ import { settled } from '../../../tools/cluster/settled.ts';
 import { type Cleanup, follow, promote, rejoin, startSite } from '../../acceptance/site.ts';
 import { demoteFenced, fenced } from '../../chaos/failover-steps.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
-import { Load } from './load.ts';
+import { LargeWrites } from './large-writes.ts';
 import type { Recording } from './recording.ts';
 import { DISK_MIB, Tracer } from './traced.ts';
 
@@ -17,7 +17,7 @@ export async function recordRejoin(t: Cleanup, output: string, writes: number): 
   ]);
   await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   let active = a;
-  const load = new Load(() => active);
+  const load = new LargeWrites(() => active);
   await load.upTo(Math.floor(writes / 4));
   await follow(a, b);
   await b.node.stop('SIGKILL');

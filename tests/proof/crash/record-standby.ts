@@ -15,7 +15,7 @@ import {
   startSite,
 } from '../../acceptance/site.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
-import { Load } from './load.ts';
+import { LargeWrites } from './large-writes.ts';
 import type { Recording, RoleChange, SeenHead } from './recording.ts';
 import { DISK_MIB, Tracer } from './traced.ts';
 
@@ -55,10 +55,10 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   const mountOf = (site: Site) =>
     site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   await Promise.all([mountOf(a), mountOf(b)]);
-  const ownLoad = new Load(() => b);
+  const ownLoad = new LargeWrites(() => b);
   await ownLoad.upTo(Math.floor(writes / 4));
   let active = a;
-  const load = new Load(() => active);
+  const load = new LargeWrites(() => active);
   await load.upTo(Math.floor(writes / 3));
 
   const token = await activationToken(a, 'recorded');

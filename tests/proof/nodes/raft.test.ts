@@ -4,7 +4,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { initialize, insist, startWriters, unseal, waitForWrites } from '../../acceptance/nodes/cluster.ts';
+import { initialize, insist, unseal, Writers } from '../../acceptance/nodes/cluster.ts';
 import { assertIntact, handOver } from '../../acceptance/nodes/handover.ts';
 import { becomesUnsealed, sealStatus, startRaftNodes } from '../../acceptance/nodes/raft-cluster.ts';
 import { readSecrets, writeSecrets } from '../../acceptance/nodes/secrets.ts';
@@ -41,14 +41,14 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
   };
 
   await t.test('the first join converts the lone node while its clients write', async (step) => {
-    const writers = startWriters(step, { sites: [first] }, 4, 'converting');
-    await waitForWrites(writers, 10);
+    const writers = new Writers(step, { sites: [first] }, 4, 'converting');
+    await writers.reach(10);
     assert.deepEqual((await join(second, first)).json, { joined: true });
     assert.partialDeepStrictEqual(await sealStatus(second), { initialized: true, sealed: true, t: 2, n: 3 });
     await second.must('PUT', 'sys/unseal', { key: keys[0] });
     assert.equal((await second.must('PUT', 'sys/unseal', { key: keys[1] })).sealed, false);
-    await waitForWrites(writers, 10);
-    assert.equal((await writers.verify(second)).unknown, 0);
+    await writers.reach(10);
+    assert.equal(await writers.verify(second), 0);
     await readSecrets(first, secrets);
     await insist(first, 'sys/rotate', {});
   });
@@ -66,13 +66,14 @@ test('a Raft cluster from its first join to the removal of a node', async (t) =>
   await t.test(
     'another node takes over from a killed one, and no acknowledged write is lost',
     async (step) => {
-      const writers = startWriters(step, raft, 4, 'killed');
-      await waitForWrites(writers, 10);
+      const writers = new Writers(step, raft, 4, 'killed');
+      await writers.reach(10);
       const killed = await raft.active();
       await killed.node.stop('SIGKILL');
       const next = await raft.active();
-      await waitForWrites(writers, 10);
-      step.diagnostic(`longest pause: ${Math.round((await writers.verify(next)).longestMs)} ms`);
+      await writers.reach(10);
+      await writers.verify(next);
+      step.diagnostic(`longest pause: ${writers.longestPauseMs} ms`);
     },
   );
 

@@ -1,4 +1,5 @@
 /** Writers whose values are large enough that the engine flushes and compacts. */
+import { inParallel } from '../../../tools/cluster/load.ts';
 import type { Site } from '../../acceptance/site.ts';
 import type { Acknowledged } from './recording.ts';
 
@@ -6,7 +7,7 @@ const VALUE_BYTES = 6000;
 const WRITERS = 4;
 const PATHS = 97;
 
-export class Load {
+export class LargeWrites {
   readonly acknowledged: Acknowledged[] = [];
   readonly #site: () => Site;
   #next = 0;
@@ -18,15 +19,12 @@ export class Load {
 
   /** Writes until `end` have been written since the beginning. */
   async upTo(end: number): Promise<void> {
-    const writer = async (): Promise<void> => {
-      while (this.#next < end) {
-        const i = this.#next++;
-        const path = `w${i % WRITERS}/k${i % PATHS}`;
-        const value = `${i}:${'x'.repeat(i % 5 === 0 ? VALUE_BYTES * 4 : VALUE_BYTES)}`;
-        await this.#site().must('POST', `secret/data/${path}`, { data: { value } });
-        this.acknowledged.push({ path, value, time: Date.now() });
-      }
-    };
-    await Promise.all(Array.from({ length: WRITERS }, writer));
+    const numbers = Array.from({ length: end - this.#next }, () => this.#next++);
+    await inParallel(numbers, WRITERS, async (i) => {
+      const path = `w${i % WRITERS}/k${i % PATHS}`;
+      const value = `${i}:${'x'.repeat(i % 5 === 0 ? VALUE_BYTES * 4 : VALUE_BYTES)}`;
+      await this.#site().must('POST', `secret/data/${path}`, { data: { value } });
+      this.acknowledged.push({ path, value, time: Date.now() });
+    });
   }
 }
