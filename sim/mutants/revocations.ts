@@ -5,6 +5,7 @@ const REPLICATION = 'requests/system/replication';
 const REVIEW = `${REPLICATION}/stranded/review.ts`;
 const KEEP = `${REPLICATION}/restore/keep.ts`;
 const OVERSIGHT = `${REPLICATION}/restore/oversight.ts`;
+const USERPASS = 'backends/auth/userpass/put-back.ts';
 
 const EDITS: readonly Mutant[] = [
   {
@@ -50,6 +51,37 @@ const EDITS: readonly Mutant[] = [
     find: 'if (mayHoldKey && (await addsKey(',
     replace: 'if (false && (await addsKey(',
     breaks: 'a stranded set with the only copy of a key can be dropped',
+  },
+  {
+    name: 'a-changed-policy-is-dropped',
+    file: REVIEW,
+    find: "plan.state === 'same' ||",
+    replace: "plan.state === 'same' || (write.how.kind === 'policy' && write.changes[0]?.was) ||",
+    breaks: 'a stranded set with the only copy of a changed policy is dropped by itself',
+    profile: 'lost-policy',
+  },
+  {
+    name: 'a-rejoin-keeps-old-passwords',
+    file: USERPASS,
+    find: 'if (isRevived) {',
+    replace: 'if (false) {',
+    breaks: 'a password that a lost write has replaced works after the rejoin',
+    profile: 'lost-revocations',
+  },
+  {
+    name: 'a-password-follows-its-mount',
+    file: USERPASS,
+    find: 'isDisplaced || (wasDeleted && !isWider)',
+    replace: 'wasDeleted && !isWider',
+    breaks: "a rejoin sets a lost password in an auth method that has become another tenant's",
+  },
+  {
+    name: 'a-restore-returns-members',
+    file: 'backends/engines/identity/storage-keys.ts',
+    find: ', restore: restoreGroup }',
+    replace: ' }',
+    breaks: 'a member who was removed after the restore point is in the group again',
+    profile: 'restored-revocations',
   },
   {
     name: 'a-restore-revives-logins',

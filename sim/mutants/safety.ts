@@ -55,6 +55,15 @@ export const SAFETY_MUTANTS: readonly Mutant[] = [
     profile: 'semi-synchronous',
   },
   {
+    name: 'a-deposed-node-vouches',
+    file: 'replication/link/leased-network.ts',
+    find: 'options.accept(leased(connection, ha))',
+    replace: 'options.accept(connection)',
+    breaks:
+      "a node that was paused tells a secondary that it has every write, although it lacks the successor's",
+    profile: 'semi-synchronous-nodes',
+  },
+  {
     name: 'a-timeout-counts-as-confirmed',
     file: GUARD,
     find: 'if (holders() >= wanted) return',

@@ -35,6 +35,7 @@ import {
   until,
   updatePrimary,
 } from './actors/operator.ts';
+import { PARTINGS, rehearse, shareBackups } from './actors/parting.ts';
 import { crashInitialSync, crashRestore } from './actors/raft/sites.ts';
 import {
   type Crashed,
@@ -45,7 +46,7 @@ import {
   spreadDamage,
   troubleLedgers,
 } from './actors/raft/stories.ts';
-import { loseRevocations, restoreBeforeRevocations } from './actors/revocations.ts';
+import { losePolicy, loseRevocations, restoreBeforeRevocations } from './actors/revocations.ts';
 import { stopAsPlanned } from './actors/rotator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { troubleSeals } from './actors/seals.ts';
@@ -69,6 +70,15 @@ type Profile = {
 
 const QUIET: Partial<Scenario> = { faults: {}, commands: {}, skewMs: 0 };
 const REVOKING: Partial<Scenario> = { ...QUIET, clusters: 2, clients: 2, thinkMs: 300, latencyMs: 5 };
+const PARTING: Partial<Scenario> = {
+  ...QUIET,
+  backups: true,
+  clients: 2,
+  tenants: 0,
+  thinkMs: 200,
+  latencyMs: 20,
+  logRetainedBytesMax: undefined,
+};
 const NODES: Partial<Scenario> = {
   ...QUIET,
   clusters: 1,
@@ -264,8 +274,20 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       'the default durability on slow links to two secondaries, through crashes, partitions and failovers',
     scenario: { ...SYNCHRONOUS, clusters: 3, latencyMs: 100, thinkMs: 50 },
   },
+  'semi-synchronous-nodes': {
+    about: 'the same between two Raft clusters, whose nodes step down, are paused and die',
+    scenario: { ...RAFT, clusters: 2, standbyReads: true, latencyMs: 100, thinkMs: 100 },
+    worlds: FEW_WORLDS,
+    story: (world, random) =>
+      troubleNodes(
+        world,
+        random,
+        { 'step-down': 2, 'stand-still': 3, kill: 1, isolated: 1, election: 1 },
+        12_000,
+      ),
+  },
   asynchronous: {
-    about: 'the same with the durability local, where no write waits',
+    about: 'crashes, partitions and failovers with the durability local, where no write waits',
     scenario: { ...SYNCHRONOUS, safety: { durability: 0 } },
   },
   synchronous: {
@@ -521,29 +543,19 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
   },
   rehearsals: {
     about: 'a snapshot is restored for practice on a server that later reaches the original',
-    scenario: { ...QUIET, seeks: true, clusters: 3, thinkMs: 50, clients: 3, latencyMs: 20 },
-    async story(world, random) {
-      const [a, b, c] = three(world);
-      await world.scheduler.sleep(random.between(500, 2000));
-      const backup = await backUp(world, a);
-      if (backup === undefined) return;
-      await world.scheduler.sleep(random.between(100, 2000));
-      for (const machine of [a, b]) cut(world, machine, c, false);
-      await restoreElsewhere(world, c, backup, false);
-      await world.scheduler.sleep(random.between(500, 4000));
-      for (const machine of [a, b]) cut(world, machine, c, true);
-      for (const machine of [a, c].filter(() => random.chance(0.3))) {
-        machine.crash(random.chance(0.5));
-        await machine.boot();
-      }
-      await world.scheduler.sleep(random.between(3000, 8000));
-      if (modeOf(a) !== 'primary' || modeOf(b) !== 'secondary')
-        world.violate(
-          'R62',
-          `${a.name} is ${modeOf(a)} and ${b.name} is ${modeOf(b)}, beside their copy ${c.name}`,
-        );
-      await demote(world, c);
-    },
+    scenario: { ...PARTING, seeks: true, clusters: 3, rotates: 'known' },
+    story: rehearse,
+  },
+  'shared-backups': {
+    about: `two clusters share a backup directory after they have parted: ${PARTINGS.length} seeds in a row try every way`,
+    scenario: { ...PARTING, clusters: 2 },
+    story: shareBackups,
+  },
+  'lost-policy': {
+    about: 'a failover loses nothing but the change of one policy',
+    scenario: { ...REVOKING, clients: 0, tenants: 0 },
+    worlds: FEW_WORLDS,
+    story: losePolicy,
   },
   'lost-revocations': {
     about: 'a failover loses revocations, and either cluster crashes while the former primary rejoins',

@@ -88,9 +88,9 @@ test('four clusters with both kinds of link forward writes and converge, standby
   }
 });
 
-test('every invariant from R1 to R61 is watched', () => {
+test('every invariant from R1 to R63 is watched', () => {
   const watched = ALL_INVARIANTS.map(({ id }) => id);
-  const expected = Array.from({ length: 61 }, (_, i) => `R${i + 1}`);
+  const expected = Array.from({ length: 63 }, (_, i) => `R${i + 1}`);
   assert.deepEqual(watched.sort(), expected.sort());
 });
 

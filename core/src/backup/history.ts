@@ -4,7 +4,7 @@
  * files that lead to one branch. A failover and a copy continue the history of their predecessor, and a departure from the
  * replication set begins a new one. So does a rehearsal, which can still restore what its original wrote before it began.
  *
- * Invariants
+ * Invariants (R63)
  *   A cluster restores, continues and counts only the files of its own history, unless an operator names another.
  *   It deletes no file that another cluster wrote after they parted, and none that such a file needs.
  */

@@ -1,15 +1,11 @@
 /** Operator actions that take snapshots and restore them, in place or on a new server. */
 
-import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
 import type { Vault } from '@holdfast/core/node/vault';
-import { macOfChecksums } from '@holdfast/core/replication/dr/snapshot';
+import { fileOf, snapshotOf } from '@holdfast/core/replication/testing/snapshot';
 import type { ArchiveFile } from '@holdfast/core/storage/archive/archive';
-import { writeState } from '@holdfast/core/storage/archive/write';
-import { imageOf } from '../world/image.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
-const SUMS = utf8('checksums');
 /** The timeout of a command, whose machine may crash while it runs, in ms. */
 const COMMAND_MS_MAX = 20_000;
 
@@ -32,22 +28,8 @@ export async function backUp(world: World, machine: Machine): Promise<Backup | u
 }
 
 async function save({ core }: Vault): Promise<Pick<Backup, 'file' | 'index' | 'hash'>> {
-  const { env, barrier, replication } = core;
-  const { index, hash } = barrier.ledger.head();
-  const pieces: Bytes[] = [];
-  const facts = { env, software: '0.1.0', own: () => replication.ownEntries(), ended: () => undefined };
-  for await (const piece of writeState(barrier.ledger, facts)) pieces.push(piece);
-  const state = concat(...pieces);
-  const sealedSums = macOfChecksums(barrier, SUMS);
-  const file: ArchiveFile = {
-    read: async (take) => {
-      const stream = async function* () {
-        yield state;
-      };
-      return { taken: await take(stream()), sums: SUMS, sealedSums };
-    },
-  };
-  return { file, index, hash };
+  const { index, hash } = core.barrier.ledger.head();
+  return { file: fileOf(await snapshotOf(core)), index, hash };
 }
 
 /** Replaces `machine` with an empty server, restores `backup` there and unseals it with the keys from the time of the backup. */
@@ -58,8 +40,7 @@ export async function restoreElsewhere(
   replacesOriginal = true,
 ): Promise<void> {
   machine.crash(true);
-  const { realCrypto, audit, tenants } = world.scenario;
-  const image = await imageOf(machine.name, { realCrypto, audit, tenants: (tenants ?? 0) > 0 });
+  const image = await world.imageOf(machine.name);
   world.note('operator', `${machine.name} is a new server`);
   machine.disk.restore({ rows: image.rows, fence: image.fence });
   world.renewed(machine);
@@ -69,6 +50,7 @@ export async function restoreElsewhere(
   const { vault } = machine;
   if (vault === undefined) return;
   const { core } = vault;
+  if (!replacesOriginal) world.copies.add(machine.name);
   const order = world.recordCommand('restore', machine);
   const seal = (behind: () => Promise<void>) => core.seal.seal(behind);
   await bounded(world, core.replication.restore({ file: backup.file, force: true, replacesOriginal, seal }));

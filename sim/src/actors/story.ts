@@ -1,5 +1,7 @@
-/** Helpers shared by several stories: picking the clusters, and rejoining a former primary. */
+/** Helpers shared by several stories: picking the clusters, sending requests, and rejoining a former primary. */
 
+import type { Json, Request } from '@holdfast/core/model/logical/request';
+import { describeReply, type Reply, succeeded } from '../world/api.ts';
 import { KV_MOUNTS } from '../world/image.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Operation } from '../world/operations.ts';
@@ -18,6 +20,23 @@ export function three(world: World): [Machine, Machine, Machine] {
 export function cut(world: World, one: Machine, other: Machine, up: boolean): void {
   world.network.setUp(one.name, other.name, up);
   world.network.setUp(other.name, one.name, up);
+}
+
+/** Sends a request with the root token. */
+export function send(
+  to: Machine,
+  operation: Request['operation'],
+  path: string,
+  body: Json = {},
+): Promise<Reply> {
+  return to.call(operation, path, { token: to.rootTokens[0], body });
+}
+
+/** The same for a request without which the story cannot go on. Returns the body of the response. */
+export async function mustSend(...request: Parameters<typeof send>): Promise<Json> {
+  const reply = await send(...request);
+  if (reply.kind === 'answered' && succeeded(reply)) return reply.body;
+  throw new Error(`${request[2]}: ${describeReply(reply)}`);
 }
 
 export async function interruptedRejoin(world: World, random: Random, ownEpoch: boolean): Promise<void> {

@@ -2,6 +2,7 @@
 import type { Json, Request } from '@holdfast/core/model/logical/request';
 import type { Frame } from '@holdfast/core/replication/performance/protocol/frames';
 import type { Reply } from '../world/api.ts';
+import type { FileAccess } from '../world/backup-directory.ts';
 import type { Phase } from '../world/environment.ts';
 import type { Commit, LedgerState } from '../world/history.ts';
 import type { HookCall } from '../world/hook-receiver.ts';
@@ -61,6 +62,8 @@ export interface Checker {
   audited?(machine: Machine, line: string): void;
   /** The external service has executed a command. */
   ordered?(order: AccountCommand): void;
+  /** A cluster has written, read or deleted a file in the backup directory. */
+  accessed?(machine: Machine, access: FileAccess): void;
   hooked?(call: HookCall): void;
   booted?(machine: Machine, problem: string | undefined): void;
   phaseEnded?(phase: Phase): void | Promise<void>;

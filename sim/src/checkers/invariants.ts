@@ -62,6 +62,8 @@ import { R58 } from './r58-no-renewal-is-lost.ts';
 import { R59 } from './r59-a-rotated-password-is-known.ts';
 import { R60 } from './r60-a-revocation-only-moves-forward.ts';
 import { R61 } from './r61-a-semi-synchronous-secondary-has-every-write.ts';
+import { R62 } from './r62-a-copy-leaves-its-original-alone.ts';
+import { R63 } from './r63-a-backup-belongs-to-one-history.ts';
 
 export const INVARIANTS: readonly Invariant[] = [
   R1,
@@ -107,6 +109,8 @@ export const INVARIANTS: readonly Invariant[] = [
   R59,
   R60,
   R61,
+  R62,
+  R63,
 ];
 
 export const SET_INVARIANTS: readonly SetInvariant[] = [R39, R40, R41, R42, R43, R44, R45];

@@ -1,3 +1,4 @@
+import { type Bytes, text, toHex } from '@holdfast/core/base/bytes';
 import type { StrandedSet } from '@holdfast/core/replication/skeleton/stranded/set';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import type { Machine } from '../world/machine.ts';
@@ -17,6 +18,11 @@ const SECRET = /^shared\/logical\/[^/]+\/(v1|versions)\//;
 /** Each value of a user or of a transit key's version is unique too, unless it is put back or kept. */
 const USER_OR_KEY = /^shared\/(auth\/[^/]+\/user|logical\/[^/]+\/version)\//;
 const POLICY = /^shared\/(core|logical\/[^/]+)\/policy\/acl\//;
+/** The bytes of an envelope that are its nonce: see docs/formats/barrier-entry.md. */
+const NONCE = [5, 17] as const;
+
+/** The plaintext of each policy that was ever encrypted, by the nonce. */
+type Policies = ReadonlyMap<string, Bytes>;
 
 export const R13: Invariant = {
   id: 'R13',
@@ -25,7 +31,11 @@ export const R13: Invariant = {
     let rewinds: Rewind[] = [];
     /** Each machine's last consistent head, and the oldest index in its WAL at that time. */
     const whole = new Map<string, { readonly head: Head; readonly oldest: number }>();
+    const policies = new Map<string, Bytes>();
     return {
+      sealed(_machine, _key, nonce, aad, plaintext) {
+        if (Buffer.from(aad).includes('/policy/acl/')) policies.set(nonce, plaintext.slice());
+      },
       committed({ disk, after, current }) {
         if (!current || after.repairing) return;
         const before = whole.get(disk.name);
@@ -55,14 +65,18 @@ export const R13: Invariant = {
       },
       async phaseEnded() {
         if (world.phase === 'safety') return;
-        for (const rewind of rewinds) await checkSet(world, rewind);
+        for (const rewind of rewinds) await checkSet(world, rewind, policies);
         await checkNoExtraSets(world, rewinds);
       },
     };
   },
 };
 
-async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): Promise<void> {
+async function checkSet(
+  world: World,
+  { machine, from, fork, oldest }: Rewind,
+  policies: Policies,
+): Promise<void> {
   const replication = machine.vault?.core.replication;
   if (replication === undefined || world.rolledBack.size > 0 || world.mixed()) return;
   const sets = await replication.strandedSets();
@@ -76,12 +90,24 @@ async function checkSet(world: World, { machine, from, fork, oldest }: Rewind): 
     const last = new Map(ops.map(({ key, value }) => [key, value]));
     if ([...last].some(([key, value]) => SECRET.test(key) && value !== undefined))
       world.violate('R13', `${machine.name} gave up secrets in ${lost} and keeps no set of them`);
-    const isElsewhere = (key: string) =>
-      world.history.byKey.get(world.history.named(key))?.some((fact) => !world.history.holds(from, fact));
-    // A write of a policy that both have may have changed nothing.
-    const isNew = (key: string) => ops.find((op) => op.key === key)?.was === undefined;
+    const writesOf = (key: string) => world.history.byKey.get(world.history.named(key)) ?? [];
+    const rulesIn = (value: Bytes | undefined) => {
+      const plaintext = value && policies.get(toHex(value.subarray(...NONCE)));
+      return plaintext && JSON.parse(text(plaintext)).policy;
+    };
+    const isOnlyCopy = (key: string, value: Bytes) => {
+      const elsewhere = writesOf(key).filter((fact) => !world.history.holds(from, fact));
+      if (!POLICY.test(key)) return USER_OR_KEY.test(key) && elsewhere.length === 0;
+      // The rules of a policy may be those that it had at the fork, or that another cluster has given it.
+      const atFork = writesOf(key).findLast((fact) => fact.index <= fork && !elsewhere.includes(fact)) ?? [];
+      return ![atFork, elsewhere]
+        .flat()
+        .some(({ record }) =>
+          record.ops.some((op) => op.key === key && rulesIn(op.value) === rulesIn(value)),
+        );
+    };
     for (const [key, value] of last)
-      if (value && (USER_OR_KEY.test(key) || (POLICY.test(key) && isNew(key))) && !isElsewhere(key))
+      if (value && isOnlyCopy(key, value))
         world.violate('R13', `${machine.name} gave up the only copy of ${key} in ${lost} and keeps no set`);
     return;
   }

@@ -4,7 +4,7 @@ import type { Invariant } from './checker.ts';
 /** The paths that need no token in any state. None reveals a secret, or changes anything except submitted key shares. */
 const OPEN: readonly RegExp[] = [
   /^sys\/(health|seal-status|unseal|init|leader|ha-status)$/,
-  /^(\w+\/)?auth\/userpass\/login\//,
+  /^(\w+\/)?auth\/\w+\/login(\/|$)/,
   /^sys\/replication(\/dr|\/performance)?\/status$/,
   /^sys\/(generate-root|rekey|wrapping)\//,
   /^sys\/replication\/dr\/secondary\/(generate-operation-token)\//,

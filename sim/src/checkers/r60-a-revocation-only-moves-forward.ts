@@ -3,7 +3,7 @@ import { succeeded } from '../world/api.ts';
 import type { Fact } from '../world/history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Operation } from '../world/operations.ts';
-import type { World } from '../world/world.ts';
+import type { Revocation, World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /** How long a primary may take to apply what a rejoined cluster has brought along, in ms. */
@@ -47,7 +47,7 @@ export const R60: Invariant = {
         const [use, before] = [world.operations.of(request), restored.get(machine)];
         if (use?.kind !== 'use' || before === undefined || !succeeded(reply)) return;
         if (
-          revocations(world).some(
+          revokedTokens(world).some(
             ({ subject, fact }) => subject === use.subject && world.history.holds(before, fact),
           )
         )
@@ -66,15 +66,15 @@ export const R60: Invariant = {
         // A disk that was set back has forgotten its stranded sets.
         const kept = rejoined.filter(({ machine }) => !world.rolledBack.has(machine));
         const end = world.now + APPLY_MS_MAX;
-        for (const { number, value, fact } of revocations(world)) {
+        for (const { what, fact, worksOn } of revocations(world)) {
           const isKnown =
             kept.some((one) => fact.index >= one.oldest && world.history.holds(one.head, fact)) ||
             [...restored.values()].some((before) => world.history.holds(before, fact));
-          if (!isKnown || world.history.holds(head, fact)) continue;
+          // What a rehearsal has revoked is not meant for the original (R62).
+          if (!isKnown || world.history.holds(head, fact) || world.copies.has(fact.origin)) continue;
           world.count('revocation carried forward');
-          while (succeeded(await primary.call('read', 'auth/token/lookup-self', { token: value }))) {
-            if (world.now >= end)
-              return world.violate('R60', `the token that #${number} revoked works on ${primary.name}`);
+          while (await worksOn(primary)) {
+            if (world.now >= end) return world.violate('R60', `${what} works again on ${primary.name}`);
             await world.scheduler.sleep(POLL_MS);
           }
         }
@@ -83,8 +83,18 @@ export const R60: Invariant = {
   },
 };
 
+function revocations(world: World): readonly Revocation[] {
+  const ofTokens = revokedTokens(world).map(({ number, value: token, fact }) => ({
+    what: `the token that #${number} revoked`,
+    fact,
+    worksOn: async (machine: Machine) =>
+      succeeded(await machine.call('read', 'auth/token/lookup-self', { token })),
+  }));
+  return [...ofTokens, ...world.revocations];
+}
+
 /** The acknowledged revocations of clients that ended a token. */
-function revocations({ operations }: World): readonly (Operation & { readonly fact: Fact })[] {
+function revokedTokens({ operations }: World): readonly (Operation & { readonly fact: Fact })[] {
   return operations.all.flatMap(({ fact, ...operation }) =>
     operation.kind === 'revoke' && operation.outcome === 'acknowledged' && fact ? { ...operation, fact } : [],
   );

@@ -16,8 +16,7 @@ export const R61: Invariant = {
   sentence:
     'While replication to a secondary is semi-synchronous, its disk has every acknowledged write except logins, new tokens and renewals, which never wait.',
   watch(world) {
-    const { safety, nodes = 1 } = world.scenario;
-    if (safety?.durability !== undefined || nodes > 1) return {};
+    if (world.scenario.safety?.durability !== undefined) return {};
     const { committed, besides, hasHeld } = watchHolders(world);
     /** By primary, the WAL entry with the highest index that it has acknowledged in its present history. */
     const acknowledged = new Map<string, Fact>();
@@ -38,10 +37,12 @@ export const R61: Invariant = {
         const operation = world.operations.of(request);
         if (reply.kind !== 'answered' || operation?.outcome !== 'acknowledged' || !writes(operation.kind))
           return;
-        if (machine.vault?.core.replication.drMode() !== 'primary') return;
         const [, claimed = 0, mode] = HEADER.exec(reply.durability ?? '') ?? [];
         const told = `#${operation.number} (${operation.kind}) was acknowledged as ${reply.durability}`;
-        if ((mode === undefined) !== (operation.kind === 'token')) return world.violate('R61', told);
+        // The claim of a node that has stepped down meanwhile must hold too.
+        const isPrimary = machine.vault?.core.replication.drMode() === 'primary';
+        if (isPrimary && (mode === undefined) !== (operation.kind === 'token'))
+          return world.violate('R61', told);
         if (mode === undefined) return;
         // A deletion that found nothing to delete vouches for the earlier one.
         const fact = operation.fact ?? lastWrite(world, machine, world.operations.keyOf(operation));

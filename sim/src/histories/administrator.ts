@@ -90,6 +90,12 @@ export class Administrator {
     }
   }
 
+  /** Whether the group of a namespace lists the entity of a token. */
+  async isMember(namespace: string, id: number): Promise<boolean> {
+    const group = await this.cluster.send(['read', this.home + namespace + GROUP]);
+    return group.text('data.member_entity_ids').includes(this.#entities.get(id) ?? 'none');
+  }
+
   async #createToken({
     id,
     namespace,

@@ -1,8 +1,7 @@
 /** The cluster in memory on which histories run: its events, and the repairs of the on-call token. */
 
 import { ON_CALL, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
-import type { Destination } from '@holdfast/core/backup/deps';
-import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
+import { utf8 } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Json } from '@holdfast/core/model/logical/request';
 import { testRequest } from '@holdfast/core/model/logical/testing/request';
@@ -10,6 +9,7 @@ import { fileOf, type Snapshot, snapshotOf } from '@holdfast/core/replication/te
 import { restore } from '@holdfast/core/testing/performance/steps';
 import { RecoveryWorld } from '@holdfast/core/testing/recovery';
 import { type Answer, DR, type Site } from '@holdfast/core/testing/sites';
+import { BackupDirectory } from '../world/backup-directory.ts';
 import { cheapHash } from '../world/cheap-hash.ts';
 import { signedBy, simCrypto } from '../world/crypto.ts';
 import { Random } from '../world/random.ts';
@@ -63,7 +63,7 @@ export class Cluster {
     });
     world.backupEdge = {
       ...world.backupEdge,
-      destination: async () => memoryDestination(),
+      destination: async () => new BackupDirectory().destination(),
       pack: () => Promise.reject(new Fault('a history takes no backups')),
     };
     const site = await world.add('a');
@@ -247,19 +247,6 @@ export class Cluster {
     if (answer.status !== 200) throw new Error(`${call[1]}: ${answer.status} ${answer.text('errors')}`);
     return answer;
   }
-}
-
-function memoryDestination(): Destination {
-  const files = new Map<string, Bytes>();
-  return {
-    list: async (prefix) =>
-      [...files].flatMap(([name, { length }]) => (name.startsWith(prefix) ? { name, bytes: length } : [])),
-    put: async (name, { bytes }) => void files.set(name, concat(...(await Array.fromAsync(bytes)))),
-    async *get({ name }) {
-      yield files.get(name) ?? new Uint8Array();
-    },
-    delete: async (name) => void files.delete(name),
-  };
 }
 
 function pathOf(target: Target): string {

@@ -18,11 +18,11 @@ const REVOCATIONS: readonly (Change['kind'] | undefined)[] = [
 ];
 
 /**
- * No credential works that either history has ended. One that ended with its mount or namespace returns with that, and so does a
- * deleted login that is recovered.
+ * No credential works that either history has ended, and no removed member is back. A credential that ended with its mount or
+ * namespace returns with that, and so does a deleted login that is recovered.
  */
 export async function judgeCredentials(
-  { cluster }: Administrator,
+  administrator: Administrator,
   timeline: Timeline,
   { sessions }: Survey,
 ): Promise<Violation | undefined> {
@@ -39,9 +39,12 @@ export async function judgeCredentials(
       continue;
     if (!REVOCATIONS.includes(change?.kind) && (change?.kind !== 'delete' || hasRecovered)) continue;
     const session = sessions.find(({ principal, login }) => (login?.id ?? principal) === id);
-    if (session && (session.login || (await cluster.accepts(session.token))))
+    if (session && (session.login || (await administrator.cluster.accepts(session.token))))
       return { check: 'revoked', text: `credential #${id} works again` };
   }
+  for (const { namespace, id } of formerMembersOf(timeline))
+    if (await administrator.isMember(namespace, id))
+      return { check: 'revoked', text: `principal #${id} is in its group again` };
   return undefined;
 }
 
@@ -117,6 +120,22 @@ function endingsOf({ common, lost, since, fork }: Timeline) {
       const left = new Set(credentialsOf(state));
       return credentialsOf(before).flatMap((id) => (left.has(id) ? [] : { id, change }));
     });
+}
+
+/** The members whom neither history has left in their group. A group that was deleted may return with its members. */
+function formerMembersOf(timeline: Timeline) {
+  const { common, lost, since, moments } = timeline;
+  return [...narrowed(timeline).groups].flatMap(([namespace, { members }]) => {
+    const written = (side: readonly Moment[]) =>
+      side.flatMap(({ change }) =>
+        change?.kind === 'write-group' && change.namespace === namespace ? change : [],
+      );
+    const hasLeft = (id: number) =>
+      !members.includes(id) && ![lost, since].some((side) => written(side).at(-1)?.members.includes(id));
+    const exists = moments.map(({ state }) => state.groups.has(namespace));
+    if (exists.includes(false, exists.indexOf(true))) return [];
+    return (written(common)[0]?.members ?? []).filter(hasLeft).map((id) => ({ namespace, id }));
+  });
 }
 
 /** Each moment with the state before it. */

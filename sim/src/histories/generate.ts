@@ -120,7 +120,8 @@ export function groupOf(seed: number): number {
   return Math.floor(seed / GROUP_SIZE);
 }
 
-export function historyOf(seed: number): History {
+/** Without `addsRevocations`, a history has only the changes of this file. */
+export function historyOf(seed: number, addsRevocations = true): History {
   const ofGroup = new Random(groupOf(seed), 'outline');
   const mood = ofGroup.pick(MOODS);
   const author = new Author(new Random(seed, 'history'), mood);
@@ -128,7 +129,7 @@ export function historyOf(seed: number): History {
   for (const part of outlineOf(ofGroup, mood)) author.write(part);
   const random = new Random(seed, 'revocations');
   const steps = [
-    ...(mood !== 'calm' && random.chance(0.5)
+    ...(addsRevocations && mood !== 'calm' && random.chance(0.5)
       ? withRevocations(author.steps, random, mood === 'idle')
       : author.steps),
     ...(author.steps.some(({ kind }) => kind === 'diverge') ? ofGroup.pick(ENDINGS) : []),

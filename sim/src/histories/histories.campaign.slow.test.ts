@@ -10,12 +10,13 @@ import { SCRIPTED } from './scripted.ts';
 const HISTORIES = sized({ gate: 140, proof: 1000 });
 const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at) => SEED + at * HISTORIES) });
 
-/** Seeds that once failed. A failure that the proof finds is added here. */
+/** Histories that once failed, and whose fault has no test of its own. The second list failed without the added revocations. */
 const REGRESSIONS = [
-  139, 174, 188, 259, 487, 587, 732, 1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780,
-  563495300, 563497560, 563497818, 563500539, 563502853, 563504239, 700001672, 700004328, 700004459,
-  700004777, 700005162, 701008414, 702000170, 702002000, 702005161, 704000619, 705001111, 744411768,
-  744413931,
+  ...[174, 188, 259, 487, 587, 732].map((seed) => historyOf(seed)),
+  ...[
+    1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780, 563495300, 563497560, 563500539,
+    563502853, 563504239, 700004328, 700004459, 700004777, 700005162, 701008414, 705001111,
+  ].map((seed) => historyOf(seed, false)),
 ];
 
 async function mustPass(results: readonly Result[]): Promise<readonly Result[]> {
@@ -33,7 +34,7 @@ for (const first of FIRST_SEEDS) {
 }
 
 test('the histories that once failed pass', async () => {
-  for (const seed of REGRESSIONS) await mustPass(await runTogether([historyOf(seed)]));
+  for (const history of REGRESSIONS) await mustPass(await runTogether([history]));
 });
 
 test('the scripted histories pass', async () => {

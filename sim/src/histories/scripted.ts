@@ -1,6 +1,6 @@
 /**
- * Histories that the generator finds too rarely. In each, a lost restriction is not applied by itself, and the on-call token asks for
- * a later write without it. Each runs alone, under the first seed of a group.
+ * Histories that the generator finds too rarely. In each, a lost restriction cannot be applied as it was written, and the on-call
+ * token asks for another write without it. Each runs alone, under the first seed of a group.
  */
 
 import type { History, Step } from './steps.ts';
@@ -16,7 +16,7 @@ const allow = (name: string, ...prefixes: string[]): Step => ({
 });
 const USER = { mount: 'auth/people/', name: 'a' } as const;
 const TOKEN: Step = { kind: 'create-token', id: 5, namespace: '', policies: ['app'] };
-const LOGIN: Step = { kind: 'write-login', id: 5, ...USER, policies: ['app'] };
+const LOGIN = { kind: 'write-login', id: 5, ...USER, policies: ['app'] } as const;
 
 const MOUNTS: readonly Step[] = [
   { kind: 'enable', id: 1, mount: 'one/', type: 'kv' },
@@ -59,6 +59,15 @@ const SCRIPTS: readonly (readonly Step[])[] = [
     { kind: 'restore', revivesCredentials: true },
     { kind: 'put-back-prefix', prefix: 'one/' },
   ],
+  // A password is changed after its auth method has moved to another tenant.
+  failover(
+    [allow('app', 'one/'), LOGIN, { kind: 'create-namespace', id: 6, namespace: 'bank/' }],
+    [
+      { kind: 'move', mount: USER.mount, to: `bank/${USER.mount}` },
+      { ...LOGIN, id: 7, mount: `bank/${USER.mount}` },
+    ],
+    'one/',
+  ),
 ];
 
 /** By seed. */

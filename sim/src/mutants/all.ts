@@ -9,6 +9,7 @@ import { KEY_MUTANTS } from '../../mutants/keys.ts';
 import { LEDGER_MUTANTS } from '../../mutants/ledger.ts';
 import { MOUNT_MUTANTS } from '../../mutants/mounts.ts';
 import { NODE_MUTANTS } from '../../mutants/nodes.ts';
+import { PARTING_MUTANTS } from '../../mutants/parting.ts';
 import { PERFORMANCE_MUTANTS } from '../../mutants/performance.ts';
 import { PLUGIN_MUTANTS } from '../../mutants/plugins.ts';
 import { PROVENANCE_MUTANTS } from '../../mutants/provenance.ts';
@@ -42,5 +43,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...PERFORMANCE_MUTANTS,
   ...PROVENANCE_MUTANTS,
   ...REVOCATION_MUTANTS,
+  ...PARTING_MUTANTS,
   ...BY_HAND_MUTANTS,
 ];

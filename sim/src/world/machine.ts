@@ -2,6 +2,7 @@
 
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { accountsBackend } from '@holdfast/core/backends/engines/testing/accounts';
+import type { BackupEdge } from '@holdfast/core/backup/deps';
 import { BackgroundBudget } from '@holdfast/core/base/budget';
 import type { Env, Log } from '@holdfast/core/base/env';
 import type { Outside } from '@holdfast/core/base/outside';
@@ -52,6 +53,7 @@ export type MachineOptions = {
   readonly workers?: (WorkerSettings & Pick<WorkerParts, 'mayDie'>) | undefined;
   readonly witness?: SimWitness | undefined;
   readonly receiver?: HookReceiver | undefined;
+  readonly backupEdge?: BackupEdge | undefined;
   readonly watch: MachineWatch;
   readonly peer: (name: string) => Machine | undefined;
   readonly outside: (process: Process) => Outside;
@@ -256,7 +258,7 @@ export class Machine {
 
   /** Returns the dependencies of a server on `host`, except for its ledger. */
   protected partsOf(process: Process, host: string): Omit<VaultDeps, 'env' | 'ledger'> {
-    const { scheduler, network, watch, peer } = this.options;
+    const { scheduler, network, watch, peer, backupEdge } = this.options;
     const address = `${host}.sim:8201`;
     return {
       config: this.#config(host),
@@ -278,6 +280,7 @@ export class Machine {
       outside: this.options.outside(process),
       witness: this.options.witness?.seenFrom(this.name, process),
       hookEdge: this.options.receiver?.seenFrom(this.name, process),
+      ...(backupEdge && { backupEdge }),
       handlers: handlersOf(SIM_BACKENDS),
       openAuditDevice: async () => {
         await new Promise<void>((opened) => process.after(AUDIT_OPEN_MS, opened));

@@ -13,7 +13,7 @@ const FIRST = 'first';
 
 export class PasswordService {
   readonly #random: Random;
-  readonly #note: (what: string) => void;
+  readonly #changed: (mount: string, by: string) => void;
   readonly #passwords = new Map<string, string>();
   /** How often it has changed a password for a request, and for periodic work. */
   readonly changes: { update: number; rollback: number } = { update: 0, rollback: 0 };
@@ -21,9 +21,9 @@ export class PasswordService {
   answerMsMax = 12_000;
   isDown = false;
 
-  constructor(random: Random, note: (what: string) => void) {
+  constructor(random: Random, changed: (mount: string, by: string) => void) {
     this.#random = random;
-    this.#note = note;
+    this.#changed = changed;
   }
 
   passwordOf(mount: string): string {
@@ -65,7 +65,7 @@ export class PasswordService {
       };
     const next = `${operation}-${++this.changes[operation]}`;
     this.#passwords.set(mount, next);
-    this.#note(`${process.name} changes the password of ${mount} to ${next}`);
+    this.#changed(mount, process.name);
     await new Promise<void>((answered) => process.after(this.#random.between(1, this.answerMsMax), answered));
     await host.storage.put(`${mount}password`, utf8(next), mount === 'wrapped/');
     return {};

@@ -94,6 +94,8 @@ export type Scenario = {
   readonly borrows?: true;
   /** A plugin rotates passwords in an external service. Whether the cluster must know them in the end, or may name their mounts. */
   readonly rotates?: 'known' | 'named';
+  /** Whether the clusters share a directory for backups. */
+  readonly backups?: true;
   /** Whether keys are watched: those that a client `uses` and rotates, or those that the story `rekeys`. */
   readonly keys?: 'uses' | 'rekeys';
   /** Whether an operator rotates the root key beside the story. */

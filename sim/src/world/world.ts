@@ -5,17 +5,18 @@ import type { Loan } from '../actors/borrower.ts';
 import type { Checker, Invariant } from '../checkers/checker.ts';
 import { transmissionReader } from '../checkers/frames.ts';
 import { describeReply, type Reply, succeeded } from './api.ts';
+import { BackupDirectory, type FileAccess } from './backup-directory.ts';
 import { SimDisk } from './disk.ts';
 import type { Environment, Violation } from './environment.ts';
 import { FailoverBook } from './failover-book.ts';
 import { FolderDisk } from './folder-disk.ts';
 import { type Commit, type Fact, History, type LedgerState } from './history.ts';
 import { HookReceiver } from './hook-receiver.ts';
-import { imageOf } from './image.ts';
+import { type Image, imageOf } from './image.ts';
 import { Machine, type MachineOptions } from './machine.ts';
 import { certificateName, type NetworkWatch, type SimNetwork } from './network.ts';
 import { Operations } from './operations.ts';
-import { AccountServer } from './outside.ts';
+import { type AccountCommand, AccountServer } from './outside.ts';
 import { PasswordService } from './password-service.ts';
 import { LogDisk } from './raft/log-disk.ts';
 import type { Random } from './random.ts';
@@ -51,6 +52,13 @@ export type RegisterCall = {
   readonly cas: number | undefined;
 };
 
+/** An acknowledged change that has ended a credential, and a request that tries the credential. */
+export type Revocation = {
+  readonly what: string;
+  readonly fact: Fact;
+  readonly worksOn: (machine: Machine) => Promise<boolean>;
+};
+
 export class World {
   readonly environment: Environment;
   readonly scenario: Scenario;
@@ -82,6 +90,10 @@ export class World {
   readonly accounts: AccountServer;
   readonly loans: Loan[] = [];
   readonly passwords: PasswordService;
+  /** The revocations of passwords, secret IDs and group memberships. Those of tokens are `operations`. */
+  readonly revocations: Revocation[] = [];
+  /** Machines that were restored for practice, and have not replaced their original. */
+  readonly copies: Set<string> = new Set();
   /** Machines whose data was replaced as a whole. */
   readonly switches: Set<string> = new Set();
   /** Machines whose cluster has an audit device. */
@@ -119,11 +131,14 @@ export class World {
       this.#each((checker) => checker.hooked?.(call));
     });
     if (this.scenario.witness) this.observe(this.failovers);
-    this.accounts = new AccountServer(this.scheduler, this.random('accounts'), (order) => {
+    const ordered = (order: AccountCommand) => {
       this.note('accounts', `${order.verb} ${order.user} for ${order.from}`);
       this.#each((checker) => checker.ordered?.(order));
-    });
-    this.passwords = new PasswordService(this.random('passwords'), (what) => this.note('passwords', what));
+    };
+    this.accounts = new AccountServer(this.scheduler, this.random('accounts'), ordered);
+    this.passwords = new PasswordService(this.random('passwords'), (user, from) =>
+      ordered({ verb: 'rotate', user, from, time: this.now }),
+    );
     this.history = new History(
       {
         committed: (commit) => this.#committed(commit),
@@ -196,14 +211,9 @@ export class World {
   /** Creates and starts the machines, each with a freshly initialised cluster. */
   async build(): Promise<void> {
     const { scenario } = this;
+    const directory = new BackupDirectory();
     for (const name of this.#names) {
-      const image = await imageOf(name, {
-        realCrypto: scenario.realCrypto,
-        audit: scenario.audit,
-        tenants: (scenario.tenants ?? 0) > 0,
-        namespace: scenario.namespace ?? '',
-        pagedMounts: scenario.pagedMounts ?? false,
-      });
+      const image = await this.imageOf(name);
       const random = this.random(`machine/${name}`);
       const Disk = scenario.store === 'raft' ? LogDisk : scenario.folders ? FolderDisk : SimDisk;
       const disk = new Disk(name, random, {
@@ -239,6 +249,7 @@ export class World {
         workers: scenario.workers && { ...scenario.workers, mayDie: () => this.#killsWorker(name) },
         witness: scenario.witness && this.witness,
         receiver: scenario.witness && this.receiver,
+        backupEdge: scenario.backups && directory.edge((access) => this.#accessed(name, access)),
         peer: (other) => this.environment.machines.find((each) => each.name === other),
         outside: (process) => ({
           ...this.accounts.seenFrom(process),
@@ -271,6 +282,17 @@ export class World {
       if (scenario.audit) this.audited.add(name);
       this.history.scan(disk);
     }
+  }
+
+  /** The freshly initialized cluster of a machine. After `build` it is cached, so that no virtual time passes while it is made. */
+  imageOf(name: string): Promise<Image> {
+    const { realCrypto, audit, tenants = 0, namespace = '', pagedMounts = false } = this.scenario;
+    return imageOf(name, { realCrypto, audit, tenants: tenants > 0, namespace, pagedMounts });
+  }
+
+  #accessed(name: string, access: FileAccess): void {
+    this.note(name, `${access.action}s ${access.name}`);
+    this.#each((checker) => checker.accessed?.(this.machine(name), access));
   }
 
   #killsWorker(name: string): boolean {

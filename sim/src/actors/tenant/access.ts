@@ -1,7 +1,8 @@
 /** Tenant workloads on access control: password changes, policy changes and mounts. */
 import type { Fact, History } from '../../world/history.ts';
 import { KV_MOUNTS, TENANT_POLICY } from '../../world/image.ts';
-import { accessorRow, type CheckResult, type Event, inHistory } from './book.ts';
+import type { Machine } from '../../world/machine.ts';
+import { accessorRow, type CheckResult, type Event, inHistory, perform, type TenantCall } from './book.ts';
 import type { Tenant } from './tenant.ts';
 import type { Tokens } from './tokens.ts';
 
@@ -28,7 +29,7 @@ export class Passwords {
         token: tenant.rootToken,
         writes: row,
       });
-      if (done.ok && done.fact !== undefined) this.#changes.push({ fact: done.fact, what: password });
+      if (done.ok && done.fact !== undefined) this.#change(tenant, done.fact, password);
       return;
     }
     if (way === 'remove' && random.chance(0.3)) {
@@ -40,16 +41,12 @@ export class Passwords {
         writes: row,
         mayDoNothing: true,
       });
-      if (done.ok && done.fact !== undefined) this.#changes.push({ fact: done.fact, what: undefined });
+      if (done.ok && done.fact !== undefined) this.#change(tenant, done.fact, undefined);
       return;
     }
     const password = random.chance(0.6) ? all.at(-1) : random.pick(all);
     const done = await tenant.do({
-      what: 'login',
-      operation: 'update',
-      path: `auth/userpass/login/${tenant.name}`,
-      body: { password },
-      token: undefined,
+      ...loginOf(tenant.name, password),
       writes: accessorRow,
       judge: ({ status, body, held }): CheckResult => {
         const right = inHistory(this.#changes, held).at(-1) === password;
@@ -67,6 +64,15 @@ export class Passwords {
     if (done.ok && done.fact !== undefined) tokens.adopt(done.body, done.fact);
   }
 
+  /** Records a change, which revokes the password that was in force. */
+  #change({ world, name }: Tenant, fact: Fact, what: string | undefined): void {
+    const replaced = inHistory(this.#changes, (one) => world.history.holds(fact, one)).at(-1);
+    this.#changes.push({ fact, what });
+    if (replaced === undefined) return;
+    const worksOn = async (machine: Machine) => (await perform(world, machine, loginOf(name, replaced))).ok;
+    world.revocations.push({ what: `the password ${replaced}`, fact, worksOn });
+  }
+
   /** A rejoin or a restore applies the last change of a lost history, unless the user was changed after that history ended. */
   #applicable(history: History, held: (fact: Fact) => boolean): readonly Event<string | undefined>[] {
     const lastOf = (holds: (fact: Fact) => boolean) => this.#changes.findLast(({ fact }) => holds(fact));
@@ -77,6 +83,11 @@ export class Passwords {
       return last !== undefined && !held(last.fact) && isCurrent ? [last] : [];
     });
   }
+}
+
+function loginOf(user: string, password: string | undefined): TenantCall {
+  const path = `auth/userpass/login/${user}`;
+  return { what: 'login', operation: 'update', path, body: { password }, token: undefined };
 }
 
 /** A policy that alternates between allow and deny, and a token that has it. */

@@ -58,7 +58,10 @@ export const accountsBackend: Backend = {
     }),
   ],
   secrets: {
-    revoke: (account, world) => order('drop', account, world),
+    async revoke(account, world) {
+      world.refuseInCopy?.();
+      await order('drop', account, world);
+    },
     renew: (account, until, world) => order('extend', { ...account, until }, world),
   },
 };
