@@ -62,7 +62,7 @@ groups:
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) ALERTS{alertname="HoldfastAutoFailover",alertstate="firing"})
       - alert: HoldfastReplaced
         expr: |
-          (vault_core_fenced == 1)
+          (vault_core_fenced == 1 unless on (instance) vault_core_copy == 1)
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"AutoFailover"})
         for: 5m
         labels: { severity: page }
@@ -89,7 +89,7 @@ groups:
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) ALERTS{alertname="HoldfastFormerPrimaryAway",alertstate="firing"})
       - alert: HoldfastWritesBlocked
         expr: |
-          ((vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1)
+          ((vault_replication_dr_write_lease_held == 0 or vault_replication_dr_durability_following < vault_replication_dr_durability_required) unless vault_replication_dr_safety_suspended == 1 unless on (instance) vault_core_fenced == 1)
           unless on (instance) (holdfast:cause{cause=~"SplitBrain|Replaced"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"SplitBrain|Replaced"}))
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"} unless on (dr_cluster) holdfast:cause{cause=~"FailoverPending|FormerPrimaryAway"})
         for: 30s
@@ -224,7 +224,7 @@ groups:
           runbook_url: "{{ with query `holdfast:manual` }}{{ first . | label `url` }}{{ end }}/ui/manual/alerts.html#holdfastcredentialsrevived"
       - alert: HoldfastPrimaryUnprotected
         expr: |
-          (vault_replication_dr_protected == 0)
+          (vault_replication_dr_protected == 0 unless on (instance) vault_core_fenced == 1)
           unless on (instance) (holdfast:member and on (dr_set) (holdfast:stopped and on (instance) holdfast:cause{cause=~"RaftNoQuorum|Sealed|StorageUnreachable|NoActiveNode|SecondaryDown"}))
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway|WritesBlocked"})
         for: 2m
@@ -354,7 +354,7 @@ groups:
         expr: group by (instance, dr_cluster, dr_set) ((holdfast:member or on (instance) up) and on (instance) (ALERTS{alertname="HoldfastDataDamaged",alertstate="firing"} or (ALERTS{alertname="HoldfastDataDamaged",alertstate="pending"} unless last_over_time(ALERTS{alertname="HoldfastDataDamaged",alertstate="pending"}[10m] offset 3m))))
       - alert: HoldfastStandbyCannotTakeOver
         expr: |
-          (vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0)
+          ((vault_replication_dr_checks_stop > 0 or vault_replication_dr_can_take_over == 0) unless on (instance) vault_core_fenced == 1)
           unless on (instance) (holdfast:member and on (dr_set) holdfast:cause{cause=~"SplitBrain|FailoverPending|PrimarySilent|Replaced|FormerPrimaryAway"})
           unless on (instance) (holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|DataDamaged|CommitsFailing|SecondaryTooOld|CertificateExpired|SourceNeedsKeys"} or (holdfast:member and on (dr_cluster) holdfast:cause{cause=~"AuditFailing|DiskFull|StorageReadOnly|DataDamaged|CommitsFailing|SecondaryTooOld|CertificateExpired|SourceNeedsKeys"}))
         for: 5m

@@ -12,11 +12,10 @@ export type AutoFailoverStatus = {
   readonly max_loss: number;
   readonly ttl: number;
   readonly cooldown: number;
-  /** Null unless a cooldown is running. Absent up to 0.4.0. */
-  readonly cooldown_until?: string | null;
+  /** Null unless a cooldown is running. */
+  readonly cooldown_until: string | null;
   readonly stop_reads: boolean;
-  /** A server of 0.3.0 omits it, which means true. */
-  readonly lossless_renewals?: boolean;
+  readonly lossless_renewals: boolean;
   readonly paused: boolean;
   /** The secondary would take over if the primary were lost now. */
   readonly armed: boolean;

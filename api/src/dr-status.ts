@@ -33,14 +33,8 @@ type Only<T> = T & { readonly [field in Exclude<keyof StatusFields, keyof T>]?: 
 export type StatusFields = { readonly mode: DrMode } & Omit<PrimaryStatus, 'mode'> &
   Omit<SecondaryStatus, 'mode'>;
 
-/** `T` as a client must read it. Vault and earlier releases omit fields, at any depth. */
-export type Reported<T> = T extends readonly (infer Item)[]
-  ? readonly Reported<Item>[]
-  : T extends object
-    ? { readonly [field in keyof T]?: Reported<T[field]> }
-    : T;
-
-export type ReportedStatus = Reported<StatusFields>;
+/** The status as a client reads it, before it knows the mode. */
+export type AnyStatus = Pick<StatusFields, 'mode'> & Partial<StatusFields>;
 
 export type CommonStatus = TreeStatus & {
   readonly state: string;
@@ -98,7 +92,7 @@ export type SecondaryStatus = CommonStatus &
     readonly primary_sealed: boolean;
     /** Absent until the primary has reported it, which 0.5.0 and earlier do not. */
     readonly durability_mode?: DurabilityModeStatus;
-    /** Why the primary refused the last connection. `replaced`: it is fenced. Absent up to 0.4.0. */
+    /** Why the primary refused the last connection. `replaced`: it is fenced. */
     readonly link_refusal: 'busy' | 'rejected' | 'revoked' | 'replaced' | null;
     readonly lag_records: number | null;
     /** The last contact with a primary that is unreachable now. */

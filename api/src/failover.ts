@@ -3,6 +3,7 @@ import type { AutomaticFailover } from './auto-failover.ts';
 import type { Code } from './conditions/table.ts';
 import type { DurabilityModeStatus } from './dr-status.ts';
 import type { HookDelivery, PublicAddressCheck } from './hooks.ts';
+import type { Severity } from './severity.ts';
 import type { SourcePromotion } from './warm-standby.ts';
 
 export const WORKFLOWS = ['failover', 'switchover', 'failback', 'follow'] as const;
@@ -31,7 +32,7 @@ export const CHECK_NAMES = [
 export type CheckName = (typeof CHECK_NAMES)[number];
 /** Vault's promote needs force when one of these fails, and only warns of the others. */
 export const CHECKS_THAT_REFUSE_PROMOTE: readonly CheckName[] = ['epoch', 'lag', 'audit'];
-export type CheckState = 'go' | 'warn' | 'stop';
+export type CheckState = Exclude<Severity, 'unknown' | 'skipped'>;
 
 export type Check<Name extends string = CheckName> = {
   readonly name: Name;
@@ -41,7 +42,7 @@ export type Check<Name extends string = CheckName> = {
   readonly reason: string;
   /** What to do about it; '' for `go`. */
   readonly remedy: string;
-  /** The condition of a check that has not passed. Absent up to 0.4.0. */
+  /** The condition of a check that has not passed. */
   readonly code?: Code;
 };
 
@@ -86,7 +87,7 @@ export type Plan = {
   readonly other: Cluster | null;
   /** Why it is not `yes`. With `force`, these are what force skips. */
   readonly obstacles: readonly string[];
-  /** IDs of the clusters that are among the obstacles because they serve. Absent up to 0.4.0. */
+  /** IDs of the clusters that are among the obstacles because they serve. */
   readonly serving_obstacles?: readonly string[];
   readonly loss: string;
   /**

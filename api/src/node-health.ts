@@ -2,7 +2,6 @@
  * A node's state according to sys/health, which needs no token. The connection may be unverified, so no text from the response is
  * kept.
  */
-import { isQuorumLost } from './conditions/released.ts';
 import { hostOf, onHostOf } from './doctor/report.ts';
 import { isObject } from './values.ts';
 
@@ -45,6 +44,8 @@ export type NodeHealth = {
   /** The role of its cluster. Only an active or standby node knows it. */
   readonly role?: 'primary' | 'secondary' | 'fenced' | 'out-of-service' | 'disabled';
   readonly cluster_id?: string;
+  /** The ID of its DR replication set. */
+  readonly set_id?: string;
   readonly epoch?: number;
   readonly raft?: true;
   readonly unfit?: (typeof UNFIT)[number];
@@ -53,7 +54,6 @@ export type NodeHealth = {
   /** The cluster, or some imported mounts, are a copy of another cluster. */
   readonly copy?: true;
   readonly exported?: true;
-  /** Absent up to release 0.3.0. */
   readonly faults?: readonly NodeFault[];
   /** Why a node with an auto seal is sealed. */
   readonly seal_state?: (typeof SEAL_STATES)[number];
@@ -66,7 +66,7 @@ export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHe
   const health = fieldsOf(body);
   const state = stateOf(status, health);
   const faults = health['faults'];
-  const id = health['cluster_id'];
+  const [id, setId] = [health['cluster_id'], health['replication_dr_set_id']];
   const epoch: unknown = Object(health['replication_dr_epoch']).counter;
   const unfit = UNFIT.find((cause) => cause === Object(health['unfit']).cause);
   const seal_state = SEAL_STATES.find((known) => known === health['seal_state']);
@@ -74,7 +74,8 @@ export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHe
     api_address,
     state,
     ...(isUp({ state }) && { role: roleOf(status, health) }),
-    ...(typeof id === 'string' && /^[\w-]{1,64}$/.test(id) && { cluster_id: id }),
+    ...(isId(id) && { cluster_id: id }),
+    ...(isId(setId) && { set_id: setId }),
     ...(typeof epoch === 'number' && { epoch }),
     ...('removed_from_cluster' in health && { raft: true }),
     ...(unfit && { unfit }),
@@ -104,6 +105,10 @@ export function apiAddressesOf(apiAddress: string, clusterAddresses: readonly st
     : [];
 }
 
+function isId(value: unknown): value is string {
+  return typeof value === 'string' && /^[\w-]{1,64}$/.test(value);
+}
+
 function fieldsOf(body: string): Fields {
   try {
     const parsed: unknown = JSON.parse(body);
@@ -117,7 +122,8 @@ function stateOf(status: number, health: Fields): NodeHealth['state'] {
   const problem = health['storage_problem'];
   if (typeof health['sealed'] !== 'boolean') return 'down';
   // A node that starts without a quorum is sealed too, and no key would help.
-  if (typeof problem === 'string') return isQuorumLost(health) ? 'no-quorum' : 'no-storage';
+  if (typeof problem === 'string')
+    return health['storage_problem_code'] === 'no-quorum' ? 'no-quorum' : 'no-storage';
   if (health['initialized'] === false || health['removed_from_cluster'] === true) return 'not-joined';
   if (health['sealed']) return 'sealed';
   if (status === 474 || health['ha_connection_healthy'] === false) return 'no-active-node';

@@ -1,19 +1,23 @@
 /**
- * Determines which cluster serves clients from each cluster's own status. The server and the CLI query the clusters, and share
- * this logic.
+ * Determines which cluster serves clients from each cluster's own status. The server, the CLI and the Web UI query the clusters,
+ * and share this logic.
  */
-import { isSealedResponse } from './conditions/released.ts';
 import type { StatusFields } from './dr-status.ts';
 import type { Cluster, ObservedCluster, WhoServes } from './failover.ts';
 
 /** A response of sys/replication/dr/status. Another server wrote it, so no field is certain. */
 export type StatusResponse = {
   readonly data?: { readonly [field in keyof StatusFields]?: unknown };
-  readonly errors?: unknown;
 };
+
+/** Sends a GET without a token to a path below /v1/sys/. Rejects only without a response. */
+export type PublicGet = (path: string) => Promise<{ readonly status: number; readonly body: string }>;
 
 /** Vault's error on a listener with `disable_replication_status_endpoints`; its UI looks for it. */
 export const STATUS_CLOSED = 'disabled path';
+
+/** The states that a cluster can report of itself. */
+const OWN_STATES = ['serving', 'standby', 'replaced', 'sealed', 'out-of-service'] as const;
 
 const STATES: ReadonlyMap<unknown, ObservedCluster['state']> = new Map([
   ['primary', 'serving'],
@@ -21,6 +25,46 @@ const STATES: ReadonlyMap<unknown, ObservedCluster['state']> = new Map([
   ['replaced', 'replaced'],
   ['disabled', 'left'],
 ]);
+
+/**
+ * Asks a cluster for its state: from its status, or from sys/health where a listener has closed that or the node is sealed. The
+ * response need not be verified, because it only selects among addresses that the caller knows already.
+ */
+export async function observeCluster(cluster: Cluster, get: PublicGet, setId = ''): Promise<ObservedCluster> {
+  try {
+    const status = await get('replication/dr/status');
+    if (status.status === 200) return observedClusterOf(cluster, JSON.parse(status.body), setId);
+    const health = await get('health');
+    return observedClusterOf(cluster, statusOfHealth(cluster, health.status, JSON.parse(health.body)), setId);
+  } catch {
+    return observedClusterOf(cluster, undefined);
+  }
+}
+
+/** Derives a cluster's state from the `data` of sys/replication/dr/serving/{cluster_id}, which is all that a browser may read. */
+export function sightingOf(cluster: ObservedCluster, data: unknown, setId = ''): ObservedCluster {
+  const { state: own, epoch, set_id: theirs } = Object(data);
+  const known = OWN_STATES.find((state) => state === own) ?? 'unreachable';
+  const serves = known === 'serving';
+  const hasLeft = theirs === '' ? serves : isOtherSet(theirs, setId);
+  return { ...cluster, state: hasLeft ? 'left' : known, serves, epoch: numberOrNull(epoch) };
+}
+
+/** Returns a cluster as the server reports it. If the server cannot reach it, a sighting that it serves or has left counts instead. */
+export function withSighting<T extends Cluster & Pick<ObservedCluster, 'state'>>(
+  cluster: T,
+  sightings: readonly ObservedCluster[] = [],
+): T {
+  const seen = sightings.find(({ cluster_id }) => cluster_id === cluster.cluster_id);
+  return cluster.state === 'unreachable' && (seen?.serves || seen?.state === 'left')
+    ? { ...cluster, ...seen }
+    : cluster;
+}
+
+/** Whether a cluster names another replication set than the caller's. An ID that either lacks proves nothing. */
+export function isOtherSet(theirs: unknown, setId = ''): boolean {
+  return setId !== '' && (theirs || setId) !== setId;
+}
 
 /**
  * Derives a cluster's state from its status response, which is undefined when none came. `setId` is the caller's replication set;
@@ -43,7 +87,7 @@ export function observedClusterOf(
     contact_address: '',
     last_index: null,
   };
-  if (response === 'sealed' || isSealedResponse(response?.errors)) return { ...unseen, state: 'sealed' };
+  if (response === 'sealed') return { ...unseen, state: 'sealed' };
   const data = response?.data ?? {};
   // Behind a load balancer the address of one cluster may lead to another.
   const another = cluster_name !== '' && (data.cluster_name || cluster_name) !== cluster_name;
@@ -53,7 +97,7 @@ export function observedClusterOf(
   const refuses = data.serving === null || (lease.stop_reads === true && lease.state === 'lapsed');
   const state = role === 'serving' && refuses ? 'out-of-service' : role;
   const serves = state === 'serving' || state === 'left';
-  if (setId !== '' && (data.cluster_id || setId) !== setId) return { ...unseen, state: 'left', serves };
+  if (isOtherSet(data.cluster_id, setId)) return { ...unseen, state: 'left', serves };
   const serving = Object(data.serving);
   return {
     ...unseen,

@@ -65,8 +65,14 @@ test('a pair with a transit seal and a static seal', async (t) => {
 
   await t.test("shows the secondary's lost key service there and on the primary", async () => {
     await service.node.retire();
-    const doctor = await succeeds(a, ['operator', 'dr', 'doctor', `-dr-token=${await operationToken(a)}`]);
-    assert.match(doctor, /warn +The transit seal of this cluster cannot reach its key service/);
+    const { status, stdout } = await a.cli([
+      'operator',
+      'dr',
+      'doctor',
+      `-dr-token=${await operationToken(a)}`,
+    ]);
+    assert.match(stdout, /warn +The transit seal of this cluster cannot reach its key service/);
+    assert.equal(status, 2, 'a node that would stay sealed fails the check of the deployment');
     await until('the primary warns', async () =>
       (await sealChecks(b)).some(
         ({ subject, reason }) => subject !== '' && /stay sealed after a restart/.test(reason),

@@ -60,7 +60,7 @@ const NAMES: Table<never> = [
   [/‹(type|mode)›/, 'dr'],
   [/‹run.workflow›/, 'failover'],
   // The next step of a summary. tests/production/proof/status.test.ts runs the other steps as they are printed.
-  [/^(operator dr ‹name› ‹flags›|‹command›)$/, 'operator dr status -brief'],
+  [/^(operator dr ‹name›|‹command›)$/, 'operator dr status -brief'],
   [/‹client.addressText›/, '$VAULT_ADDR'],
   [/(?<=username=)‹name›/, 'admin'],
   [/‹namespaceFlag.*?›|(?<=-init| dr| backup) …$/, ''],

@@ -9,13 +9,15 @@ import {
   type Alert,
   alertsOf,
   type Condition,
-  fill,
   type Scope,
   stepOf,
+  UNNAMED,
+  worded,
 } from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { WARNINGS } from '@holdfast/api/conditions/warnings';
 import { manualPath } from '@holdfast/api/manual';
+import { IN_ALERTS } from '@holdfast/api/severity';
 
 export const ALERT_RULES = 'docs/alerts.yml';
 
@@ -23,20 +25,6 @@ export type Rule = Alert & {
   readonly code: string;
   readonly nextStep: string;
   readonly hiddenBy: readonly (readonly [Alert, Scope])[];
-};
-
-/** What an alert says where the status knows more. */
-const IN_ALERT = {
-  status: "run 'holdfast operator dr status -brief'",
-  node: '{{ $labels.instance }}',
-  nodes: 'the affected node',
-  site: 'the cluster of {{ $labels.instance }}',
-  address: '{{ $labels.instance }}',
-  primary: 'the primary',
-  peer: 'the other cluster',
-  voters: 'the missing voters',
-  remedy: 'Apply the remedy that the status names.',
-  ...{ addresses: '', compare: '', failover: '' },
 };
 
 const HEADER = `# Prometheus rules for Holdfast. Load this file with "rule_files:"; the thresholds are starting points.
@@ -87,14 +75,14 @@ export function alertRules(): readonly Rule[] {
   ]);
   const asCause = (code: string) => {
     const alerts = alertsOf(declared.get(code) ?? assert.fail(`the cause ${code} is no condition`));
-    return alerts.filter(({ level }) => level === alerts[0]?.level);
+    return alerts.filter(({ severity }) => severity === alerts[0]?.severity);
   };
   const rules = [...declared].flatMap(([code, condition]) =>
     alertsOf(condition).map(
       (alert, at, alerts): Rule => ({
         ...alert,
         code,
-        nextStep: `${alert.caution ?? ''} ${fill(stepOf(condition).text, { ...IN_ALERT, caution: '' })}`
+        nextStep: `${alert.caution ?? ''} ${worded(stepOf(condition).text, UNNAMED)}`
           .trim()
           .replace(/^./, (first) => first.toUpperCase()),
         hiddenBy: [
@@ -128,10 +116,10 @@ export function alertRulesText(): string {
 
 /** Somebody is paged in any case. `old-primary-away` says why it is an exception. */
 function mayHide(cause: Alert, consequence: Alert): boolean {
-  return cause.level === 'page' || consequence.level === 'warn' || cause.name === 'FormerPrimaryAway';
+  return cause.severity === 'stop' || consequence.severity === 'warn' || cause.name === 'FormerPrimaryAway';
 }
 
-function ruleText({ name, code, level, delay, expr, summary, nextStep, hiddenBy, by }: Rule): string {
+function ruleText({ name, code, severity, delay, expr, summary, nextStep, hiddenBy, by }: Rule): string {
   // A counter's increase outlasts its cause by its range.
   const range = delay === '' ? /increase\(\w+(\[\w+\])/.exec(expr)?.[1] : undefined;
   const terms = [...Map.groupBy(hiddenBy, ([, scope]) => scope)].map(([scope, causes]) => {
@@ -148,9 +136,9 @@ function ruleText({ name, code, level, delay, expr, summary, nextStep, hiddenBy,
       ? [`  expr: ${expr}`]
       : ['  expr: |', ...[`(${expr})`, ...terms].map((line) => `    ${line}`)]),
     delay && `  for: ${delay}`,
-    `  labels: { severity: ${level} }`,
+    `  labels: { severity: ${IN_ALERTS[severity]} }`,
     '  annotations:',
-    `    summary: ${JSON.stringify(fill(summary, IN_ALERT))}`,
+    `    summary: ${JSON.stringify(summary)}`,
     `    condition: ${code}`,
     `    next_step: ${JSON.stringify(nextStep)}`,
     `    runbook_url: "{{ with query \`holdfast:manual\` }}{{ first . | label \`url\` }}{{ end }}${link}"`,

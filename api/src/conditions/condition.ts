@@ -4,8 +4,7 @@
  * conditions that explain it, and that are reported in its place.
  */
 import type { RunbookSection } from '../manual.ts';
-
-export type Severity = 'critical' | 'warning' | 'unknown';
+import type { Severity } from '../severity.ts';
 
 /** The groups of conditions that the status has as `kind`. Within a severity, this is the order of its problems. */
 export const KINDS = [
@@ -40,7 +39,8 @@ export type Causes = Readonly<Record<string, Scope>>;
 export type Alert = {
   /** The alert name, without the prefix `Holdfast`. */
   readonly name: string;
-  readonly level: 'page' | 'warn';
+  /** `stop` pages. */
+  readonly severity: Extract<Severity, 'stop' | 'warn'>;
   /** The `for` of its rule; '' for none. */
   readonly delay: string;
   readonly expr: string;
@@ -55,24 +55,43 @@ export type Alert = {
   readonly by?: string;
 };
 
+/** What the general advice of a condition can name. An alert knows less than the status, and uses `UNNAMED`. */
+export type Names = {
+  /** The cluster that has the problem, its affected nodes, and the address at which the next step is taken. */
+  readonly site: string;
+  readonly nodes: string;
+  readonly address: string;
+  readonly primary: string;
+  /** The cluster that does not serve, and its addresses. */
+  readonly peer: string;
+  readonly peerNodes: string;
+  /** The servers without which there is no quorum. */
+  readonly voters: string;
+  /** A sentence, with a space after it, that offers a failover if one is possible. */
+  readonly failover: string;
+  /** The remedy of the check that has found the problem. */
+  readonly remedy: string;
+};
+
+export type Text = string | ((names: Names) => string);
+
 export type Step = {
-  readonly text: string;
-  /** The CLI command, without the program name and `-address`. */
-  readonly command?: string;
+  readonly text: Text;
+  /** The name of the CLI command. `args` follow its `-address`. */
+  readonly command?: string | undefined;
+  readonly args?: readonly string[];
   /** The label and the path below /ui/ of the same step in the Web UI. */
   readonly page?: readonly [label: string, path: string];
 };
 
-/** A name in braces, such as `{site}`, stands for a value of the occurrence. */
 export type Advice = {
-  /** `critical` counts as `warning` where no client is affected. */
-  readonly severity: Severity;
+  /** `stop` counts as `warn` where no client is affected. */
+  readonly severity: Exclude<Severity, 'go' | 'skipped'>;
   readonly kind: (typeof KINDS)[number];
-  readonly text: string;
   /** What the condition means for clients or data. */
-  readonly risk: string;
-  /** The next step. A plain string describes an action on a host. */
-  readonly next: Step | string;
+  readonly risk: Text;
+  /** The next step. A plain text describes an action on a host. */
+  readonly next: Step | Text;
   /** The runbook section to link. Defaults to the entry of the condition's first alert in docs/alerts.md. */
   readonly section?: RunbookSection;
   /** The alert whose entry in docs/alerts.md is linked, even if `section` is set. */
@@ -83,30 +102,47 @@ export type Advice = {
 export type CheckPattern = { readonly name: string; readonly subject?: string; readonly state?: string };
 
 export type Condition = Advice & {
-  /** Overrides of the advice for special cases. `fault` applies to a node's own report, and `check` to a readiness check. */
-  readonly variants?: Readonly<Record<string, Partial<Advice>>>;
+  /** How the advice differs if a readiness check has found the condition, or if a node reports it as a fault in its metrics. */
+  readonly ofCheck?: Partial<Advice>;
+  readonly ofFault?: Partial<Advice>;
   readonly causes?: Causes;
   readonly checks?: readonly CheckPattern[];
   /** The condition's alerts. A firing alert inhibits the later ones in this list at the same site. */
   readonly alerts?: Alert | readonly Alert[];
 };
 
-/** A condition as written in the tables. `severity` defaults to `warning`, and `kind` to `alert`. */
+/** A condition as written in the tables. `severity` defaults to `warn`, and `kind` to `alert`. */
 export type Declaration = Omit<Condition, 'severity' | 'kind'> & Partial<Condition>;
 
+/** The node of an alert, and how its summary sends the reader to the status. */
+export const NODE = '{{ $labels.instance }}';
+export const STATUS = "run 'holdfast operator dr status -brief'";
+
+export const UNNAMED: Names = {
+  site: `the cluster of ${NODE}`,
+  nodes: 'the affected node',
+  address: NODE,
+  primary: 'the primary',
+  peer: 'the other cluster',
+  peerNodes: '',
+  voters: 'the missing voters',
+  failover: '',
+  remedy: 'Apply the remedy that the status names.',
+};
+
 const rule =
-  (level: Alert['level']) =>
-  (name: string, delay: string, rest: Omit<Alert, 'name' | 'level' | 'delay'>): Alert => ({
+  (severity: Alert['severity']) =>
+  (name: string, delay: string, rest: Omit<Alert, 'name' | 'severity' | 'delay'>): Alert => ({
     name,
-    level,
+    severity,
     delay,
     ...rest,
   });
-export const [page, warn] = [rule('page'), rule('warn')];
+export const [page, warn] = [rule('stop'), rule('warn')];
 
 /** Returns the advice's next step as a `Step`. */
 export const stepOf = ({ next }: Pick<Advice, 'next'>): Step =>
-  typeof next === 'string' ? { text: next } : next;
+  typeof next === 'object' ? next : { text: next };
 export const alertsOf = ({ alerts = [] }: Pick<Condition, 'alerts'>): readonly Alert[] => [alerts].flat();
 
 /** Returns `Causes` in which each of the condition `codes` has the same `scope`. */
@@ -114,7 +150,6 @@ export function causesIn(scope: Scope, ...codes: readonly string[]): Causes {
   return Object.fromEntries(codes.map((code) => [code, scope]));
 }
 
-/** Replaces each name in braces that `values` has. A value is never expanded itself. */
-export function fill(template: string, values: Readonly<Record<string, string | number>>): string {
-  return template.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));
+export function worded(text: Text, names: Names): string {
+  return typeof text === 'string' ? text : text(names);
 }

@@ -2,7 +2,7 @@
  * The steps, risks and causes that several conditions (reportable problems) share. A cause is another condition that explains
  * one, and is reported in its place.
  */
-import { type Causes, causesIn, type Step } from './condition.ts';
+import { type Causes, causesIn, type Names, type Step, type Text } from './condition.ts';
 
 export const NO_SERVICE = 'Clients get no secrets.';
 export const MAYBE_NO_SERVICE = 'Clients may get no secrets.';
@@ -10,7 +10,7 @@ export const NO_FAILOVER = 'If the primary is lost now, its latest writes are lo
 
 /** The `operator dr` commands that a step may have, each with its page. */
 const PAGES = {
-  'status -brief': ['Open its status', ''],
+  status: ['Open its status', ''],
   doctor: ['Diagnose', 'dr/doctor'],
   failover: ['Fail over', 'dr/failover'],
   demote: ['Stop this former primary', 'dr/demote'],
@@ -21,17 +21,17 @@ const PAGES = {
 } as const;
 
 /** Returns a step that runs an `operator dr` command, with the matching page of the Web UI. */
-export function commandStep(name: keyof typeof PAGES, text: string, flags = ''): Step {
-  return { text, command: `operator dr ${name} ${flags}`.trim(), page: PAGES[name] };
+export function commandStep(name: keyof typeof PAGES, text: Text, ...args: readonly string[]): Step {
+  return { text, command: `operator dr ${name}`, args, page: PAGES[name] };
 }
 
 /** Returns a step that reads the brief DR status. */
-export function statusStep(text: string): Step {
-  return commandStep('status -brief', text);
+export function statusStep(text: Text): Step {
+  return commandStep('status', text, '-brief');
 }
 
-/** Advice template for a check whose remedy depends on its finding. */
-export const REMEDY = 'On {address}: {remedy}';
+/** The next step of a condition whose remedy depends on what a check has found. */
+export const REMEDY = ({ address, remedy }: Names) => `On ${address}: ${remedy}`;
 
 /** Causes for which the other site has stopped, and has its own alert that says why. */
 export const SITE_STOPPED = causesIn('stopped-cause', 'quorum', 'sealed', 'no-active-node', 'secondary-down');

@@ -14,12 +14,6 @@ const TABLE = {
 
 export type Code = keyof typeof TABLE;
 
-export type Variant<C extends Code> = C extends unknown
-  ? (typeof TABLE)[C] extends { readonly variants: infer Variants }
-    ? keyof Variants & string
-    : never
-  : never;
-
 /**
  * The table with the default severity and kind filled in. The cast is needed because `Object.fromEntries` loses the type of the
  * keys.
@@ -27,7 +21,7 @@ export type Variant<C extends Code> = C extends unknown
 export const CONDITIONS = Object.fromEntries(
   Object.entries(TABLE).map(([code, one]): [string, Condition] => [
     code,
-    { severity: 'warning', kind: 'alert', ...one },
+    { severity: 'warn', kind: 'alert', ...one },
   ]),
 ) as Readonly<Record<Code, Condition>>;
 

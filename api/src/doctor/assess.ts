@@ -1,14 +1,15 @@
 /**
- * Builds the doctor's report: compares the reports of all nodes, and merges their findings (checks that did not pass). The input
- * is a survey: one visit (a node's report) for each node that responded, plus the nodes that are missing. No check passes while a
- * node is missing. Pure.
+ * Builds the doctor's report: compares the reports of all nodes, and merges their findings (checks that did not pass). No check
+ * passes while a node is missing. Pure.
  */
 
-import { fill, stepOf } from '../conditions/condition.ts';
+import { stepOf, UNNAMED, worded } from '../conditions/condition.ts';
 import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
 import { counted } from '../counted.ts';
-import type { ObservedCluster } from '../failover.ts';
-import { whoServes } from '../who-serves.ts';
+import { bySeverity, isFinding, worstOf } from '../severity.ts';
+import type { Examination, MissingNode } from '../survey/examine.ts';
+import { addressOf, type Site } from '../survey/survey.ts';
+import { clusterWithAddress } from '../who-serves.ts';
 import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
 import {
   authorityOf,
@@ -16,17 +17,12 @@ import {
   type DeploymentReport,
   DOCTOR_CHECKS,
   type DoctorCheckName,
-  type DoctorState,
-  isFinding,
   type LocatedCheck as Located,
-  type NodeCheck,
   PUBLIC_NAME,
   unknownCheck,
-  WORST_FIRST,
 } from './report.ts';
-import type { MissingNode, Survey } from './survey.ts';
 
-type Visits = Survey['visits'];
+type Visits = Examination['visits'];
 
 /** The largest tolerated clock skew, the same as in the readiness check of a secondary. */
 const SKEW_MS_MAX = 5000;
@@ -52,44 +48,41 @@ const SPLIT_BRAIN = {
   subject: '',
   state: 'stop',
   code: 'split-brain',
-  remedy: `${fill(stepOf(CONDITIONS['split-brain']).text, { site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
+  remedy: `${worded(stepOf(CONDITIONS['split-brain']).text, { ...UNNAMED, site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
 } as const;
 
-/**
- * Builds the doctor's report from a survey. `observed` says which clusters serve, including those that gave no report. Files are
- * checked only with `generated`.
- */
+/** Builds the doctor's report. `sites` says which clusters serve, also those that gave no report. Files are checked only with `generated`. */
 export function assessDeployment(
-  survey: Survey,
-  observed: readonly ObservedCluster[] = [],
+  examination: Examination,
+  sites: readonly Site[] = [],
   generated?: Generated,
 ): DeploymentReport {
-  const { visits } = survey;
-  const otherPrimaries = unreportedPrimaries(visits, observed);
+  const { visits } = examination;
+  const otherPrimaries = unreportedPrimaries(visits, sites);
   const missing = [
     ...otherPrimaries,
-    ...survey.missing.filter(({ node }) => !otherPrimaries.some((rival) => rival.node === node)),
+    ...examination.missing.filter(({ node }) => !otherPrimaries.some((rival) => rival.node === node)),
   ];
   const isSplit = otherPrimaries.length > 0 || clustersOf(primariesOf(visits)).length > 1;
-  const fileResults = generated ? compareFiles(survey, generated) : [];
+  const fileResults = generated ? compareFiles(examination, generated) : [];
   const gaps: Partial<Record<DoctorCheckName, readonly Gap[]>> = {
     configuration: visits
       .filter(({ report }) => !report.checks.some(({ name }) => name === 'configuration'))
       .map(({ node }) => ({
         node,
-        gap: 'The configuration of a node that runs an earlier release, or without a file',
+        gap: 'The configuration of a node that runs without a file',
       })),
     files: fileResults.filter((result) => 'gap' in result),
   };
   const all: readonly Located[] = [
     ...missing.map(({ node, problem }) => ({ ...problem, node })),
-    ...roleChecks({ ...survey, missing }),
+    ...roleChecks({ ...examination, missing }),
     ...settingChecks(visits),
     ...fileResults.filter((result) => 'state' in result),
     ...clockChecks(visits),
     ...untriedRoutes(visits),
-    ...ownChecks(survey),
-    ...publicChecks(survey),
+    ...ownChecks(examination),
+    ...publicChecks(examination),
   ];
   const findings = mergeFindings(all.filter(isFinding).map(withCode)).map((finding) =>
     isSplit && finding.name === 'public-name'
@@ -156,17 +149,13 @@ export function assessDeployment(
   };
 }
 
-function worstOf(checks: readonly NodeCheck[]): DoctorState {
-  return WORST_FIRST.find((state) => checks.some((check) => check.state === state)) ?? 'go';
-}
-
 function mergeFindings(checks: readonly Located[]): readonly DeploymentFinding[] {
   const findings = new Map<string, DeploymentFinding>();
   for (const { node, ...check } of checks) {
     const key = JSON.stringify([check.name, check.subject, check.state, check.reason]);
     findings.set(key, { ...check, nodes: [...new Set([...(findings.get(key)?.nodes ?? []), node])] });
   }
-  return WORST_FIRST.flatMap((state) => [...findings.values()].filter((finding) => finding.state === state));
+  return [...findings.values()].toSorted(bySeverity);
 }
 
 function clustersOf(visits: Visits): readonly Visits[] {
@@ -178,20 +167,24 @@ function primariesOf(visits: Visits): Visits {
 }
 
 /** Returns the primaries of a split brain that gave no report. A report overrides an observed state, which may be cached. */
-function unreportedPrimaries(visits: Visits, observed: readonly ObservedCluster[]): readonly MissingNode[] {
-  const isIn = (nodes: Visits, { cluster_id }: ObservedCluster) =>
+function unreportedPrimaries(visits: Visits, sites: readonly Site[]): readonly MissingNode[] {
+  const isIn = (nodes: Visits, { cluster_id }: Site) =>
     nodes.some(({ report }) => report.cluster_id === cluster_id);
   const primaries = visits.filter(({ report }) => report.role === 'primary');
-  const writers = observed.filter(
+  const writers = sites.filter(
     (seen) => seen.state === 'serving' && (isIn(primaries, seen) || !isIn(visits, seen)),
   );
-  if (writers.length < 2) return [];
-  const reason = `Split brain: ${whoServes(writers).summary}`;
+  const [newest, ...rivals] = writers
+    .toSorted((one, other) => other.epoch - one.epoch)
+    .map(clusterWithAddress);
+  if (rivals.length === 0) return [];
+  const warnings = rivals.map((rival) => ` ${rival} also accepts writes: keep clients away from it.`);
+  const reason = `Split brain: ${newest} serves now.${warnings.join('')}`;
   return writers
-    .filter((seen) => !isIn(visits, seen))
-    .map(({ api_address, cluster_name }) => ({
-      node: authorityOf(api_address),
-      cluster_name,
+    .filter((site) => !isIn(visits, site))
+    .map((site) => ({
+      node: authorityOf(addressOf(site)),
+      cluster_name: site.cluster_name,
       problem: { ...SPLIT_BRAIN, reason },
     }));
 }
@@ -200,7 +193,7 @@ function unreportedPrimaries(visits: Visits, observed: readonly ObservedCluster[
  * Returns the checks that the nodes ran themselves. If the public name verifies although no node has it, a load balancer
  * terminates TLS, and no node needs it.
  */
-function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
+function ownChecks({ visits, publicHealth }: Examination): readonly Located[] {
   const checks = visits.flatMap(({ node, report }) => report.checks.map((check) => ({ ...check, node })));
   const publicNameChecks = checks.filter(
     ({ name, subject }) => name === 'certificates' && subject === PUBLIC_NAME,
@@ -213,7 +206,7 @@ function ownChecks({ visits, publicHealth }: Survey): readonly Located[] {
   return isTerminated ? checks.filter((check) => !publicNameChecks.includes(check)) : checks;
 }
 
-function roleChecks({ visits, missing }: Survey): readonly Located[] {
+function roleChecks({ visits, missing }: Examination): readonly Located[] {
   const at = (nodes: Visits, code: Code, reason: string, remedy: string) =>
     nodes.map(
       ({ node }): Located => ({ name: 'nodes', subject: '', node, state: 'warn', code, reason, remedy }),
@@ -329,7 +322,7 @@ function untriedRoutes(visits: Visits): readonly Located[] {
 }
 
 /** Checks `public_addr`. Unlike the nodes, the machine that runs the doctor verifies the certificate, as a client does. */
-function publicChecks({ visits, publicHealth }: Survey): readonly Located[] {
+function publicChecks({ visits, publicHealth }: Examination): readonly Located[] {
   if (publicHealth === undefined) return [];
   const base = { name: 'public-name', subject: '', node: 'this machine' } as const;
   if ('problem' in publicHealth) {

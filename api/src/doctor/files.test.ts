@@ -83,7 +83,7 @@ test('a host that is down, or whose site is, is not called absent', () => {
 
 test('what cannot be known neither passes nor fails', () => {
   for (const [shown, expected] of [
-    [assess({}), /earlier release: a1:8200/],
+    [assess({}), /without a configuration file: a1:8200/],
     [assess({}, { hosts: [], podSites: ['a'] }), /pod: a1:8200/],
     [assess(having({}), { plan: { kind: 'no-secrets' } }), /needs secrets/],
     [assess(having({ name: 'other' })), /unit, which the node does not report/],
@@ -96,6 +96,6 @@ test('what cannot be known neither passes nor fails', () => {
   }
   assert.match(
     assess({ ...having({}), checks: [] }),
-    /^go \| go \| The configuration of a node that runs an earlier/,
+    /^go \| go \| The configuration of a node that runs without/,
   );
 });

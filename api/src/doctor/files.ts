@@ -2,8 +2,9 @@
  * The doctor's check of deployed files. Compares a deployment description with its generated directory, and that directory with
  * the files on each node. Pure.
  */
+
+import type { Examination } from '../survey/examine.ts';
 import { type FileState, hostOf, type LocatedCheck, type NodeFiles } from './report.ts';
-import type { Survey } from './survey.ts';
 
 type GeneratedFile = { readonly name: string; readonly state: FileState };
 
@@ -42,7 +43,7 @@ const DRY_RUN = 'holdfast operator deploy generate -dry-run deployment.hcl';
  * Returns a warning for each host or file that differs from the generated directory, and a `Gap` for each that could not be
  * checked.
  */
-export function compareFiles({ visits, missing }: Survey, generated: Generated): readonly Result[] {
+export function compareFiles({ visits, missing }: Examination, generated: Generated): readonly Result[] {
   const { plan, hosts, podSites } = generated;
   const isSame = (one: { readonly node: string }) => (other: { readonly node: string }) =>
     hostOf(one.node) === hostOf(other.node);
@@ -54,7 +55,7 @@ export function compareFiles({ visits, missing }: Survey, generated: Generated):
         ? [{ node, gap: 'The files of a pod' }]
         : [warning(node, '', 'The description does not have this host.', 'Add it, or remove the node.')];
     if (report.files === undefined)
-      return [{ node, gap: 'The files of a node that runs an earlier release' }];
+      return [{ node, gap: 'The files of a node that runs without a configuration file' }];
     const { files } = report;
     return host.files.length === 0
       ? [warning(node, '', 'No files were generated for this host.', `Run "${DRY_RUN}".`)]

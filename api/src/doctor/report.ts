@@ -1,5 +1,6 @@
 /** The response of sys/replication/dr/doctor/node, and what the doctor concludes from those of all nodes. */
-import type { Check, CheckState, Cluster } from '../failover.ts';
+import type { Check, Cluster } from '../failover.ts';
+import type { Severity } from '../severity.ts';
 
 /** The titles of the checks, in the order in which they are shown. */
 export const DOCTOR_CHECKS = {
@@ -20,10 +21,7 @@ export const DOCTOR_CHECKS = {
 
 export type DoctorCheckName = keyof typeof DOCTOR_CHECKS;
 
-/** `unknown`: the check could not be run. `skipped`: the feature is not in use. */
-export type DoctorState = CheckState | 'unknown' | 'skipped';
-
-export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & { readonly state: DoctorState };
+export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & { readonly state: Severity };
 
 export type LocatedCheck = NodeCheck & { readonly node: string };
 
@@ -82,7 +80,7 @@ export type NodeReport = Cluster &
     /** The primary of a secondary, or the enrolled secondaries of a primary. */
     readonly peers: readonly DoctorPeer[];
     readonly settings: readonly Setting[];
-    /** Absent up to 0.4.0, and without a configuration file. */
+    /** Absent without a configuration file. */
     readonly files?: NodeFiles;
     readonly checks: readonly NodeCheck[];
   };
@@ -91,18 +89,18 @@ export type NodeReport = Cluster &
 export type DeploymentFinding = NodeCheck & { readonly nodes: readonly string[] };
 
 export type DeploymentReport = {
-  readonly state: DoctorState;
+  readonly state: Severity;
   readonly summary: string;
   readonly nodes: readonly {
     readonly node: string;
     readonly cluster_name: string;
     readonly role: string;
     readonly version: string;
-    readonly state: DoctorState;
+    readonly state: Severity;
   }[];
   readonly checks: readonly {
     readonly name: DoctorCheckName;
-    readonly state: DoctorState;
+    readonly state: Severity;
     readonly summary: string;
   }[];
   /** The checks that did not pass, most severe first. */
@@ -110,13 +108,6 @@ export type DeploymentReport = {
   /** Checks that could not be made, although nothing is wrong. They do not affect `state`. */
   readonly not_checked: readonly string[];
 };
-
-export const WORST_FIRST: readonly DoctorState[] = ['stop', 'warn', 'unknown', 'go', 'skipped'];
-
-/** Whether a check is a finding: it neither passed nor was skipped. */
-export function isFinding({ state }: Pick<NodeCheck, 'state'>): boolean {
-  return state !== 'go' && state !== 'skipped';
-}
 
 export function unknownCheck(name: DoctorCheckName, reason: string, remedy: string): NodeCheck {
   return { name, subject: '', state: 'unknown', reason, remedy };

@@ -71,8 +71,8 @@ export const sysReplicationDrServingCluster = declare({
   backend: 'sys',
   path: 'replication/dr/serving/{cluster_id}',
   synopsis: 'Reports whether this cluster is serving clients.',
-  description: `The Web UI calls this on the peers when its own cluster is down. The response has only state and epoch, and
-any origin that knows the cluster ID may read it. Any other cluster returns 404.`,
+  description: `The Web UI calls this on the peers when its own cluster is down. The response has only state, epoch and
+set_id, the ID of the replication set. Any origin that knows the cluster ID may read it. Any other cluster returns 404.`,
   fields: {
     cluster_id: { type: 'string', in: 'path', uuid: true, description: 'ID of the intended cluster.' },
   },

@@ -1,60 +1,53 @@
 /**
- * Derives the problems of the status summary from a site's (cluster's) readiness checks, and from the state of the backups and
- * the on-call token, which only the primary knows. An `Occurrence` is one instance of a problem. Pure.
+ * Finds problems in a site's (cluster's) readiness checks, and in the state of the backups and the on-call token, which only the
+ * primary knows. Pure.
  */
 import { THRESHOLDS } from '../conditions/condition.ts';
-import { isCoolingDown } from '../conditions/released.ts';
-import { CONDITIONS, codeOf } from '../conditions/table.ts';
-import type { Reported } from '../dr-status.ts';
+import { commandStep } from '../conditions/shared-advice.ts';
+import { CONDITIONS } from '../conditions/table.ts';
 import type { Check } from '../failover.ts';
+import { checksOf, clusterLabel, type Site, type Survey } from '../survey/survey.ts';
 import { utc } from '../time.ts';
-import { checksOf, clusterLabel, type Facts, type Site } from './facts.ts';
-import { type Occurrence, occurrenceOf } from './problem.ts';
+import type { Finding } from './problem.ts';
 
-/** Returns a problem for each reportable readiness check of `site` that has not passed. */
-export function checkProblems(site: Site, primary: Site | undefined, facts: Facts): readonly Occurrence[] {
-  const failed = failedBackups(facts).map(({ name }) => name);
-  const auto = site.status?.auto_failover ?? {};
-  const isHeld = site.state === 'serving' && (auto.paused || isCoolingDown(auto));
+const RESUME = commandStep('auto-failover resume', 'Once both sites are stable, arm it again.');
+
+/** Returns a finding for each reportable readiness check of `site` that has not passed. */
+export function checkProblems(site: Site, primary: Site | undefined, survey: Survey): readonly Finding[] {
+  const failed = failedBackups(survey).map(({ name }) => name);
+  const auto = site.status?.auto_failover;
+  const isHeld = site.state === 'serving' && Boolean(auto?.paused || auto?.cooldown_until);
   return checksOf(site)
     .filter(({ name, subject }) => name !== 'backup' || !failed.includes(subject))
     .filter((check) => check.state !== 'go' && isReportable(check, site, primary))
-    .map(
-      ({
-        name = '',
-        subject = '',
-        state = '',
-        reason,
-        remedy = '',
-        code = codeOf({ name, subject, state }),
-      }) => ({
-        // A later release may have a condition that this one lacks.
-        code: Object.hasOwn(CONDITIONS, code) ? code : 'not-ready',
-        variant: name === 'auto-failover' && isHeld ? 'held' : 'check',
+    .map(({ name, subject, state, reason, remedy, code: given }) => {
+      // A later release may have a condition that this one lacks.
+      const code = given && Object.hasOwn(CONDITIONS, given) ? given : 'not-ready';
+      return {
+        ...CONDITIONS[code].ofCheck,
+        ...(name === 'auto-failover' && isHeld && { next: RESUME }),
+        code,
         site,
         text: `${clusterLabel(site)}${subject && ` (${name === 'backup' ? 'backup ' : ''}${subject})`}: ${reason}`,
-        values: { remedy },
+        names: { remedy },
         isMinor: state !== 'stop' || site.state !== 'serving',
-      }),
-    );
+      };
+    });
 }
 
 /** Returns the problems of failed or missing backups, and of an on-call token that expires soon. */
-export function primaryProblems(site: Site, facts: Facts): readonly Occurrence[] {
-  const { backups, tokenExpires = Number.POSITIVE_INFINITY, tokenRole = 'on-call', now } = facts;
-  return [
-    ...failedBackups(facts).map(({ name = '', last_error, proof }) => {
-      const what = last_error ? 'backup' : 'restore test of';
-      return occurrenceOf('backup', {
-        site,
-        values: { what, name, reason: last_error || proof?.error || '' },
-      });
-    }),
-    ...(backups?.length === 0 ? [occurrenceOf('no-backup', { site })] : []),
-    ...(tokenExpires - now < THRESHOLDS.tokenSeconds * 1000
-      ? [occurrenceOf('token', { site, values: { time: utc(tokenExpires), role: tokenRole } })]
-      : []),
-  ];
+export function primaryProblems(site: Site, survey: Survey): readonly Finding[] {
+  const { backups, tokenExpires = Number.POSITIVE_INFINITY, tokenRole = 'on-call', now } = survey;
+  const findings = failedBackups(survey).map(({ name, last_error, proof }): Finding => {
+    const text = `The ${last_error ? 'backup' : 'restore test of'} "${name}" has failed: ${last_error || proof?.error}`;
+    return { code: 'backup', site, text };
+  });
+  if (backups?.length === 0) findings.push({ code: 'no-backup', site, text: 'Nothing is backed up.' });
+  if (tokenExpires - now < THRESHOLDS.tokenSeconds * 1000) {
+    const args = [`-role=${tokenRole}`, '-ttl=720h', '-field=token'];
+    findings.push({ code: 'token', site, text: `Your on-call token expires at ${utc(tokenExpires)}.`, args });
+  }
+  return findings;
 }
 
 /**
@@ -68,11 +61,7 @@ export function storageNotes(site: Site): readonly string[] {
 }
 
 /** Whether a check is reported as a problem. False for what another rule reports with more context, and for routine reminders. */
-function isReportable(
-  { name, subject, state }: Reported<Check>,
-  site: Site,
-  primary: Site | undefined,
-): boolean {
+function isReportable({ name, subject, state }: Check, site: Site, primary: Site | undefined): boolean {
   const active = site.nodes.find((node) => node.state === 'active');
   const isReportedByPrimary = site !== primary && (primary === undefined || primary.status !== undefined);
   if (subject === 'this node' && active?.unfit) return false;
@@ -101,6 +90,6 @@ function isReportable(
  * Returns the backups that failed or whose restore test failed. Unlike the readiness check, which needs no token, these rows
  * include the error.
  */
-function failedBackups({ backups = [] }: Facts) {
+function failedBackups({ backups = [] }: Survey) {
   return backups.filter(({ last_error, proof }) => last_error || proof?.passed === false);
 }

@@ -1,34 +1,51 @@
-/**
- * Finds the problems of the nodes of one site (cluster), for the status summary. An `Occurrence` is one instance of a problem.
- * Pure.
- */
-import { NO_FAILOVER, NO_SERVICE } from '../conditions/shared-advice.ts';
+/** Finds the problems of the nodes of one site (cluster), for the status summary. Pure. */
+import { type Step, stepOf, UNNAMED, worded } from '../conditions/condition.ts';
+import { DETACH_COPY, NO_FAILOVER, NO_SERVICE, statusStep } from '../conditions/shared-advice.ts';
 import { CONDITIONS, type Code } from '../conditions/table.ts';
-import { isUp, NODE_FAULTS, type NodeHealth } from '../node-health.ts';
+import { isUp, NODE_FAULTS, type NodeFault, type NodeHealth } from '../node-health.ts';
 import {
   addressList,
   awaitsFormerPrimary,
   checksOf,
   clusterLabel,
-  type Facts,
   failedCheckOf,
   isFencedCopy,
   isRunning,
   nodesInState,
   responds,
   type Site,
-} from './facts.ts';
-import { type Occurrence, occurrenceOf } from './problem.ts';
+  type Survey,
+} from '../survey/survey.ts';
+import type { Finding } from './problem.ts';
 
 /**
- * The condition code for each cause that makes a node unfit to serve. The other causes lie outside the node, and show as a
- * problem of the link or the witness.
+ * The condition and the symptom for each cause that makes a node unfit to serve. The other causes lie outside the node, and show as
+ * a problem of the link or the witness.
  */
-const UNFIT: Readonly<Record<string, Code>> = {
-  audit: 'no-audit-device',
-  storage: 'writes-refused',
-  disk: 'disk-filling',
-  commits: 'commits',
+const UNFIT: Readonly<Record<string, readonly [Code, string]>> = {
+  audit: ['no-audit-device', 'No audit device works'],
+  storage: ['writes-refused', 'The storage is full or read-only'],
+  disk: ['disk-filling', 'The disk is nearly full'],
+  commits: ['commits', 'Commits fail or hang'],
+};
+
+/** The symptom of each fault that a node detects in its own metrics. The code of a fault is that of its condition. */
+const FAULTS: Readonly<Record<Exclude<NodeFault, 'public-address'>, string>> = {
+  'etcd-corrupt': 'etcd has raised its CORRUPT alarm',
+  'size-limit': 'The storage is near its size limit',
+  seal: 'A seal is failing',
+  hook: 'A hook is failing',
+  certificate: 'A TLS certificate has less than a day left',
+  'performance-fenced': 'The performance primary is fenced',
+  'performance-link': 'The link to the performance primary is down',
+  audit: 'An audit device has failed in the last 5 minutes',
+  'writes-refused': 'The storage has been full or read-only in the last 5 minutes',
+  'writes-lost': 'The storage has lost acknowledged writes',
+  requests: 'Over 5% of the latest requests ended in a server error',
+  'not-ready': 'A readiness check fails',
+  backup: 'A backup or its restore test is failing',
+  'load-balancer': 'A load balancer has stopped its health checks',
+  'certificate-expired': 'A TLS certificate has expired',
 };
 
 /** Whether the site has lost its Raft quorum: some nodes respond, but too few voters, and unsealing them would not help. */
@@ -40,18 +57,25 @@ export function lacksQuorum(site: Site): boolean {
 }
 
 /** Whether the queried node needs key shares. They do not help a node that is sealed because it lacks a quorum or its key service. */
-export function queriedNodeNeedsShares({ asked, sites }: Facts): boolean {
+export function queriedNodeNeedsShares({ asked, sites }: Survey): boolean {
   if (asked.state !== 'sealed' || asked.seal_state !== undefined) return false;
   return !sites.some((site) => site.isAsked && lacksQuorum(site));
 }
 
 /** Returns the problems of the site's nodes. `isOutage` means that no cluster is known to serve. */
-export function nodeProblems(site: Site, facts: Facts, isOutage: boolean): readonly Occurrence[] {
+export function nodeProblems(site: Site, survey: Survey, isOutage: boolean): readonly Finding[] {
   if (!responds(site)) return [];
+  const fencedCopy: Finding = {
+    code: 'copy',
+    site,
+    text: `${clusterLabel(site)} is a restored copy of another cluster. It is fenced, so that clients cannot mistake it for the original.`,
+    risk: 'Nothing of the original. The copy serves no clients.',
+    next: DETACH_COPY,
+  };
   return [
-    ...(isFencedCopy(site) ? [occurrenceOf('copy', { site, variant: 'fenced' })] : []),
+    ...(isFencedCopy(site) ? [fencedCopy] : []),
     ...site.nodes.flatMap((node) => stateProblems(node, site)),
-    ...(isRunning(site) ? missingNodes(site) : [stoppedSite(site, facts, isOutage)]),
+    ...(isRunning(site) ? missingNodes(site) : [stoppedSite(site, survey, isOutage)]),
     ...faultProblems(site),
   ];
 }
@@ -65,22 +89,37 @@ function raftCheckOf(site: Site) {
   return checksOf(site).find(({ name, subject }) => name === 'storage' && subject === 'raft');
 }
 
-function stateProblems(node: NodeHealth, site: Site): readonly Occurrence[] {
+function placeOf(nodes: readonly NodeHealth[], site: Site): string {
+  return `on ${addressList(nodes)} (${clusterLabel(site)})`;
+}
+
+function stateProblems(node: NodeHealth, site: Site): readonly Finding[] {
   const isActive = node.state === 'active';
-  const at = { site, nodes: [node], target: node, isMinor: !(site.state === 'serving' && isActive) };
+  const where = placeOf([node], site);
+  const isMinor = !(site.state === 'serving' && isActive);
+  const found = (code: Code, text: string): Finding => ({
+    code,
+    text,
+    site,
+    nodes: [node],
+    target: node,
+    isMinor,
+  });
   const unfit = isUp(node) ? UNFIT[node.unfit ?? ''] : undefined;
-  const path = `sys/replication/${site.state === 'standby' ? 'dr/secondary/' : ''}merkle-check`;
+  const repair = isActive
+    ? { args: ['-f', `sys/replication/${site.state === 'standby' ? 'dr/secondary/' : ''}merkle-check`] }
+    : { next: 'Wait while the node copies the data from the other nodes, then check its disk.' };
   return [
-    unfit && occurrenceOf(unfit, at),
-    node.isolated && occurrenceOf('isolated-copy', at),
-    isFencedCopy(site) ? undefined : node.copy && occurrenceOf('copy', at),
-    node.damaged &&
-      occurrenceOf('damage', { ...at, variant: isActive ? undefined : 'standby', values: { path } }),
+    unfit && found(unfit[0], `${unfit[1]} ${where}.`),
+    node.isolated && found('isolated-copy', `The server runs as an isolated copy ${where}.`),
+    isFencedCopy(site)
+      ? undefined
+      : node.copy && found('copy', `The data ${where} is a restored or imported copy of another cluster.`),
+    node.damaged && { ...found('damage', `Stored data is damaged ${where}.`), ...repair },
   ].filter((one) => one !== undefined);
 }
 
-/** Returns the faults that the nodes detect in their own metrics. The code of a fault is that of its condition. */
-function faultProblems(site: Site): readonly Occurrence[] {
+function faultProblems(site: Site): readonly Finding[] {
   const isInStatus = (state: Site['state']) => site.state !== state || site.status !== undefined;
   const ignored: { readonly [code in Code]?: boolean } = {
     // A cluster that is fenced or out of service refuses requests by design.
@@ -93,70 +132,96 @@ function faultProblems(site: Site): readonly Occurrence[] {
   return NODE_FAULTS.flatMap((code) => {
     const nodes = site.nodes.filter((node) => isUp(node) && node.faults?.includes(code));
     if (nodes.length === 0 || ignored[code]) return [];
-    return { code, variant: 'fault', site, nodes, isMinor: site.state !== 'serving' };
+    const text =
+      code === 'public-address'
+        ? `The public address does not lead to ${clusterLabel(site)}, which serves.`
+        : `${FAULTS[code]} ${placeOf(nodes, site)}.`;
+    return { ...CONDITIONS[code].ofFault, code, text, site, nodes, isMinor: site.state !== 'serving' };
   });
 }
 
-function missingNodes(site: Site): readonly Occurrence[] {
+function missingNodes(site: Site): readonly Finding[] {
   const missing = site.nodes.filter((node) => !isUp(node) && !hiddenNodes(site).includes(node));
-  const raft = raftCheckOf(site);
+  const [name, raft] = [clusterLabel(site), raftCheckOf(site)];
   if (missing.length > 0) return missing.map((node) => missingNode(node, site));
   if (raft !== undefined && raft.state !== 'go')
-    return [
-      occurrenceOf('node-down', { site, variant: 'check', text: `${clusterLabel(site)}: ${raft.reason}` }),
-    ];
+    return [{ ...CONDITIONS['node-down'].ofCheck, code: 'node-down', site, text: `${name}: ${raft.reason}` }];
   // A cluster stops announcing a node that has been down for a while.
-  const hasUnlistedNode =
-    raft === undefined && site.hasAllNodes && site.nodes.length === 2 && site.nodes[0]?.raft;
-  return hasUnlistedNode ? [occurrenceOf('node-down', { site, variant: 'unlisted' })] : [];
+  if (raft !== undefined || !site.hasAllNodes || site.nodes.length !== 2 || !site.nodes[0]?.raft) return [];
+  const next = statusStep(`Ask ${name} which node is missing.`);
+  return [{ code: 'node-down', site, text: `${name} announces only 2 Raft nodes.`, next }];
 }
 
-function missingNode(node: NodeHealth, site: Site): Occurrence {
+function missingNode(node: NodeHealth, site: Site): Finding {
   const subject = `The node ${node.api_address} of ${clusterLabel(site)}`;
-  const values = { subject, risk: CONDITIONS['node-down'].risk };
-  const at = { site, nodes: [node], target: node, values, isMinor: true };
-  if (node.state === 'sealed') return occurrenceOf('sealed', { ...at, variant: node.seal_state });
-  if (node.state === 'no-quorum') return occurrenceOf('quorum', { ...at, variant: 'node' });
-  return occurrenceOf('node-down', { ...at, variant: node.state === 'down' ? undefined : 'apart' });
+  const at = { site, nodes: [node], target: node, risk: CONDITIONS['node-down'].risk, isMinor: true };
+  if (node.state === 'down') return { ...at, code: 'node-down', text: `${subject} does not respond.` };
+  if (node.state === 'sealed')
+    return { ...at, code: 'sealed', text: `${subject} is sealed.`, next: unsealStep(node) };
+  const text = `${subject} runs, but takes no part in its cluster.`;
+  if (node.state !== 'no-quorum')
+    return { ...at, code: 'node-down', text, next: CONDITIONS['no-active-node'].next };
+  const next = `Repair the network between ${node.api_address} and the other nodes. It catches up by itself.`;
+  return { ...at, code: 'quorum', kind: 'node-down', text, next, section: 'a-node-is-down' };
+}
+
+/** Returns the step that unseals `node`, followed by `caution`. A node with an auto seal says why it is sealed. */
+function unsealStep({ seal_state, api_address }: NodeHealth, caution = ''): Step {
+  const withShares = stepOf(CONDITIONS.sealed);
+  const special = {
+    waiting: {
+      command: 'status',
+      text: 'Repair its key service, and it unseals itself. The node names the cause.',
+    },
+    misconfigured: {
+      command: 'status',
+      text: 'Correct its seal stanza, and restart it. The node names the cause.',
+    },
+    migration: { args: ['-migrate'], text: 'Have each key holder approve the seal migration.' },
+    'sealed-by-operator': {
+      command: undefined,
+      text: `An operator sealed it. Unless it must stay sealed, restart the server on ${api_address}, and it unseals itself.`,
+    },
+  };
+  const step = { ...withShares, ...(seal_state && special[seal_state]) };
+  return { ...step, text: (names) => worded(step.text, names) + caution };
 }
 
 /** Returns the problem of a site where some nodes respond, but none is active or standby. */
-function stoppedSite(site: Site, facts: Facts, isOutage: boolean): Occurrence {
+function stoppedSite(site: Site, survey: Survey, isOutage: boolean): Finding {
+  const name = clusterLabel(site);
   const known = isOutage ? NO_SERVICE : NO_FAILOVER;
   const risk = site.hasAllNodes
     ? known
     : 'This node serves nothing. The state of the other nodes is unknown.';
-  const at = { site, isMinor: !(site.hasAllNodes && isOutage) };
+  const at = { site, risk, isMinor: !(site.hasAllNodes && isOutage) };
   if (lacksQuorum(site)) {
     const down = nodesInState(site, 'down');
-    const voters = down.length > 0 ? `the servers on ${addressList(down)}` : 'the missing voters';
-    const failover = isOutage ? failoverAdvice(site, facts) : '';
-    return occurrenceOf('quorum', { ...at, values: { risk, voters, failover } });
+    const voters = down.length > 0 ? `the servers on ${addressList(down)}` : UNNAMED.voters;
+    const failover = isOutage ? failoverAdvice(site, survey) : '';
+    return { ...at, code: 'quorum', text: `${name} has no Raft quorum.`, names: { voters, failover } };
   }
   const [sealed] = nodesInState(site, 'sealed');
   if (sealed !== undefined) {
-    const isFormerPrimaryAway = facts.sites.some(
+    const isFormerPrimaryAway = survey.sites.some(
       (one) => one.state === 'serving' && awaitsFormerPrimary(one),
     );
     const caution = isFormerPrimaryAway
       ? ' If it is the former primary, keep clients away from it first: it may accept writes until it is fenced.'
       : '';
-    const values = { risk, subject: clusterLabel(site), caution };
-    return occurrenceOf('sealed', {
-      ...at,
-      nodes: [sealed],
-      target: sealed,
-      variant: sealed.seal_state,
-      values,
-    });
+    const next = unsealStep(sealed, caution);
+    return { ...at, code: 'sealed', text: `${name} is sealed.`, nodes: [sealed], target: sealed, next };
   }
-  const target = site.nodes.find(({ state }) => state !== 'down') ?? facts.asked;
-  const variant = target.state === 'not-joined' ? target.state : undefined;
-  return occurrenceOf('no-active-node', { ...at, target, variant, values: { risk } });
+  const target = site.nodes.find(({ state }) => state !== 'down') ?? survey.asked;
+  const why =
+    target.state === 'not-joined'
+      ? 'is not initialized, or has not joined its cluster'
+      : 'has no active node';
+  return { ...at, code: 'no-active-node', text: `${name} ${why}.`, target };
 }
 
 /** Returns a sentence that advises a failover. Empty unless a running DR secondary may follow `site` and fails no readiness check. */
-function failoverAdvice(site: Site, { sites }: Facts): string {
+function failoverAdvice(site: Site, { sites }: Survey): string {
   const candidates = sites.filter((other) => {
     const primaryId = other.status?.serving?.cluster_id;
     const followsAnother = primaryId && sites.some((one) => one !== site && one.cluster_id === primaryId);

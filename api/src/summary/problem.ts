@@ -1,33 +1,38 @@
 /**
- * Builds the problems of the status summary. A condition is a kind of problem with its advice, an `Occurrence` is one instance of
- * it at a site (cluster), and a `Problem` is the text and next step that users see. Pure.
+ * Builds the problems of the status summary. A condition is a kind of problem with its general advice, a `Finding` is one instance
+ * of it at a site (cluster), and a `Problem` is the text and next step that users see. Pure.
  */
 import {
   type Advice,
   alertsOf,
-  fill,
   KINDS,
+  type Names,
   type Scope,
-  type Severity,
   stepOf,
+  UNNAMED,
+  worded,
 } from '../conditions/condition.ts';
-import { CONDITIONS, type Code, type Variant } from '../conditions/table.ts';
+import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
 import type { NodeHealth } from '../node-health.ts';
+import { bySeverity, IN_STATUS, worstOf } from '../severity.ts';
 import { shellWord } from '../shell-word.ts';
-import { addressList, addressOf, clusterLabel, type Facts, isRunning, type Site } from './facts.ts';
+import { addressList, addressOf, clusterLabel, isRunning, type Site, type Survey } from '../survey/survey.ts';
 
-export type Occurrence = {
+/** A finding has the advice of its condition, except for the fields that it sets itself. */
+export type Finding = Partial<Advice> & {
   readonly code: Code;
-  readonly variant?: string | undefined;
+  /** What was found. */
+  readonly text: string;
   /** The site at which the problem appears and its alert fires. */
   readonly site?: Site | undefined;
   readonly nodes?: readonly NodeHealth[];
   /** Where the next step is taken, if not at `site`. */
   readonly target?: Site | NodeHealth | undefined;
-  readonly values?: Readonly<Record<string, string | number>>;
-  /** Overrides the condition's text. */
-  readonly text?: string;
+  /** The names that do not follow from `site`, `nodes` and `target`. */
+  readonly names?: Partial<Names>;
+  /** More arguments for the command of the next step. */
+  readonly args?: readonly string[];
   /** No client is affected. */
   readonly isMinor?: boolean;
 };
@@ -40,8 +45,11 @@ export type NextStep = {
   readonly page?: { readonly label: string; readonly address: string; readonly path: string };
 };
 
-export type Problem = Pick<Advice, 'kind' | 'severity' | 'text' | 'risk' | 'alert'> & {
+export type Problem = Pick<Advice, 'kind' | 'alert'> & {
   readonly code: Code;
+  readonly severity: (typeof IN_STATUS)[keyof typeof IN_STATUS];
+  readonly text: string;
+  readonly risk: string;
   /** The code of another problem that explains this one. */
   readonly caused_by?: Code;
   readonly next: NextStep;
@@ -50,25 +58,14 @@ export type Problem = Pick<Advice, 'kind' | 'severity' | 'text' | 'risk' | 'aler
   readonly runbook: string;
 };
 
-const SEVERITIES: readonly Severity[] = ['critical', 'warning', 'unknown'];
-
-/** Creates an occurrence of the condition `code`. */
-export function occurrenceOf<C extends Code>(
-  code: C,
-  more: Omit<Occurrence, 'code' | 'variant'> & { readonly variant?: Variant<C> | undefined },
-): Occurrence {
-  return { code, ...more };
-}
-
-/** Converts occurrences to problems, causes first and the worst of those first. A cause is as severe as its worst consequence. */
+/** Converts findings to problems, causes first and the worst of those first. A cause is as severe as its worst consequence. */
 export function problemsOf(
-  all: readonly Occurrence[],
-  { asked, sites }: Pick<Facts, 'asked' | 'sites'>,
+  all: readonly Finding[],
+  { asked, sites }: Pick<Survey, 'asked' | 'sites'>,
 ): readonly Problem[] {
   const manualHost = [asked, ...sites.flatMap(({ nodes }) => nodes)].find(({ state }) => state !== 'down');
   const stopped = sites.filter((site) => sites.length <= 2 && !isRunning(site));
-  const rank = (one: Occurrence) => SEVERITIES.indexOf(adviceOf(one).severity);
-  const causeOf = (one: Occurrence): Occurrence | undefined => {
+  const causeOf = (one: Finding): Finding | undefined => {
     const cause = all.find((other) =>
       isCauseInScope(CONDITIONS[one.code].causes?.[other.code], other, one, stopped),
     );
@@ -76,21 +73,22 @@ export function problemsOf(
   };
   const causes = new Map(all.map((one) => [one, causeOf(one)]));
   return all
-    .map((one): Problem => {
-      const cause = causes.get(one);
-      const worst = Math.min(...all.filter((other) => other === one || causes.get(other) === one).map(rank));
-      return {
-        ...problemOf(one, asked.api_address, manualHost?.api_address ?? ''),
-        severity: SEVERITIES[worst] ?? 'unknown',
-        ...(cause && { caused_by: cause.code }),
-      };
+    .map((finding) => {
+      const explained = all.filter((other) => other === finding || causes.get(other) === finding);
+      const state = worstOf(explained.map((one) => ({ state: severityOf(one) })));
+      return { finding, state, cause: causes.get(finding), order: KINDS.indexOf(adviceOf(finding).kind) };
     })
     .toSorted(
       (one, other) =>
-        Number('caused_by' in one) - Number('caused_by' in other) ||
-        SEVERITIES.indexOf(one.severity) - SEVERITIES.indexOf(other.severity) ||
-        KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind),
-    );
+        Number(one.cause !== undefined) - Number(other.cause !== undefined) ||
+        bySeverity(one, other) ||
+        one.order - other.order,
+    )
+    .map(({ finding, state, cause }) => ({
+      ...problemOf(finding, asked.api_address, manualHost?.api_address ?? ''),
+      severity: IN_STATUS[state],
+      ...(cause && { caused_by: cause.code }),
+    }));
 }
 
 /**
@@ -103,8 +101,8 @@ export function commandAt(address: string, name: string, ...args: readonly strin
 
 function isCauseInScope(
   scope: Scope | undefined,
-  cause: Occurrence,
-  { site, nodes = [] }: Occurrence,
+  cause: Finding,
+  { site, nodes = [] }: Finding,
   stopped: readonly Site[],
 ): boolean {
   switch (scope) {
@@ -122,43 +120,38 @@ function isCauseInScope(
   }
 }
 
-function adviceOf({ code, variant = '', isMinor }: Occurrence): Advice {
-  const advice = { ...CONDITIONS[code], ...CONDITIONS[code].variants?.[variant] };
-  return isMinor && advice.severity === 'critical' ? { ...advice, severity: 'warning' } : advice;
+function adviceOf(finding: Finding): Advice {
+  return { ...CONDITIONS[finding.code], ...finding };
 }
 
-function problemOf(occurrence: Occurrence, asked: string, manualHost: string): Problem {
-  const { code, site, nodes = [], target = site } = occurrence;
-  const advice = adviceOf(occurrence);
-  const [{ severity, kind, text, risk, section, alert }, next] = [advice, stepOf(advice)];
+function severityOf(finding: Finding): Advice['severity'] {
+  const { severity } = adviceOf(finding);
+  return finding.isMinor && severity === 'stop' ? 'warn' : severity;
+}
+
+function problemOf(finding: Finding, asked: string, manualHost: string): Omit<Problem, 'severity'> {
+  const { code, text, site, nodes = [], target = site } = finding;
+  const { kind, risk, section, alert, next } = adviceOf(finding);
+  const { text: step, command, args = [], page } = stepOf({ next });
   const address = target && 'nodes' in target ? addressOf(target) : (target?.api_address ?? asked);
   const isAsked = target && 'nodes' in target ? target.isAsked : address === asked;
-  const name = site ? clusterLabel(site) : '';
-  const where = `on ${addressList(nodes)} (${name})`;
-  const values = {
-    site: name,
+  const names = {
+    ...UNNAMED,
+    site: site ? clusterLabel(site) : '',
     nodes: addressList(nodes),
-    where,
     address,
-    asked,
-    caution: '',
-    ...occurrence.values,
+    ...finding.names,
   };
-  const filled = (template: string) => fill(template, values).trim();
-  const [command, ...args] = next.command?.split(/ (?=[-{])/) ?? [];
   const entry = alert ?? (section ? undefined : `Holdfast${alertsOf(CONDITIONS[code])[0]?.name}`);
   return {
     code,
     kind,
-    severity,
-    text: occurrence.text ?? filled(text),
-    risk: filled(risk),
+    text,
+    risk: worded(risk, names),
     next: {
-      text: filled(next.text),
-      ...(command && { command: commandAt(address, command, ...args.map(filled).filter(Boolean)) }),
-      ...(next.page && {
-        page: { label: next.page[0], path: next.page[1], address: isAsked ? '' : address },
-      }),
+      text: worded(step, names),
+      ...(command && { command: commandAt(address, command, ...args, ...(finding.args ?? [])) }),
+      ...(page && { page: { label: page[0], path: page[1], address: isAsked ? '' : address } }),
     },
     ...(entry && { alert: entry }),
     section: section ?? 'requests-fail',

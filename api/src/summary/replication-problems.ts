@@ -1,20 +1,23 @@
 /** Finds replication problems between the clusters while one of them serves, including the work that a failover leaves. Pure. */
-import { utcOf } from '../time.ts';
+import { commandStep, statusStep } from '../conditions/shared-advice.ts';
+import { CONDITIONS } from '../conditions/table.ts';
 import {
   addressList,
   awaitsFormerPrimary,
   checksOf,
   clusterLabel,
-  type Facts,
   isFencedCopy,
   isRunning,
   type LostWork,
   responds,
   type Site,
-} from './facts.ts';
-import { type Occurrence, occurrenceOf } from './problem.ts';
+  type StrandedWork,
+  type Survey,
+} from '../survey/survey.ts';
+import { utcOf } from '../time.ts';
+import type { Finding } from './problem.ts';
 
-export function replicationProblems(primary: Site, { sites, lost }: Facts): readonly Occurrence[] {
+export function replicationProblems(primary: Site, { sites, lost }: Survey): readonly Finding[] {
   const others = sites.filter((site) => site !== primary && isMember(site, primary) && !isFencedCopy(site));
   const problems = others.flatMap((site) => peerProblem(site, primary) ?? []);
   const isExplained = problems.length > 0 || others.some((site) => responds(site) && !isRunning(site));
@@ -49,43 +52,62 @@ function isConnected(site: Site, primary: Site): boolean {
   );
 }
 
-function peerProblem(site: Site, primary: Site): Occurrence | undefined {
-  const values = { primary: clusterLabel(primary), peer: clusterLabel(site) };
+function namesOf(site: Site, primary: Site) {
+  return {
+    primary: clusterLabel(primary),
+    peer: clusterLabel(site),
+    peerNodes: addressList(site.nodes) || site.api_address,
+  };
+}
+
+function peerProblem(site: Site, primary: Site): Finding | undefined {
+  const names = namesOf(site, primary);
   if (site.state === 'serving') {
+    const text = `${names.primary} and ${names.peer} both accept writes (split brain).`;
     const isOlder = site.epoch > 0 && site.epoch < primary.epoch;
-    return occurrenceOf('split-brain', { site, values, variant: isOlder ? undefined : 'undecided' });
+    const next = statusStep(`Ask ${names.peer} for its epoch. Unless one is newer, choose which to demote.`);
+    return { code: 'split-brain', site, text, ...(!isOlder && { next }) };
   }
   if (site.state === 'replaced' || site.state === 'out-of-service' || site.status?.role === 'idle')
     return rejoinProblem(site, primary);
   if (site.state === 'standby') return site.status?.source ? undefined : linkProblem(site, primary);
   if (responds(site)) return undefined;
-  const { last_promotion } = primary.status ?? {};
-  const addresses = ` (${addressList(site.nodes) || site.api_address})`;
-  const away = tookOverAutomatically(primary) ? 'auto-failover' : 'old-primary-away';
-  const all = { ...values, addresses, time: utcOf(last_promotion?.time ?? '') };
+  const isAutomatic = tookOverAutomatically(primary);
   // A secondary that has enrolled since the failover is not the former primary.
-  const isEnrolled = linksTo(site, primary).length > 0;
-  return awaitsFormerPrimary(primary) && (!isEnrolled || tookOverAutomatically(primary))
-    ? occurrenceOf(away, { site: primary, values: all })
-    : occurrenceOf('secondary-down', { site, values: all });
+  if (!awaitsFormerPrimary(primary) || (linksTo(site, primary).length > 0 && !isAutomatic))
+    return {
+      code: 'secondary-down',
+      site,
+      names,
+      text: `${names.peer} is down or cut off, so it cannot take over.`,
+    };
+  const time = utcOf(primary.status?.last_promotion?.time ?? '');
+  const text = `${names.primary} took over ${isAutomatic ? 'automatically ' : ''}at ${time}, and ${names.peer} is not back.`;
+  return { code: isAutomatic ? 'auto-failover' : 'old-primary-away', site: primary, names, text };
 }
 
 function tookOverAutomatically({ status, epoch }: Site): boolean {
   return status?.auto_failover?.last_failover?.epoch === epoch;
 }
 
-function rejoinProblem(site: Site, primary: Site): Occurrence {
+function rejoinProblem(site: Site, primary: Site): Finding {
   const { state, reason = '' } = site.status?.auto_failover?.rejoin ?? {};
   const isAutomatic = site.status
     ? state === 'running' || state === 'retrying'
     : tookOverAutomatically(primary);
-  const values = { primary: clusterLabel(primary), peer: clusterLabel(site), reason };
+  const names = namesOf(site, primary);
+  const text = `${names.peer} serves no clients, and does not follow ${names.primary} yet. ${reason}`.trim();
+  const fenced = { code: 'fenced', site, names, text } as const;
+  if (isAutomatic)
+    return { ...fenced, next: statusStep('Wait: it rejoins by itself. Its own status says if that fails.') };
   // A fenced cluster has been contacted by its successor, so the link has worked.
-  const manualVariant = site.state === 'replaced' ? undefined : 'unlinked';
-  return occurrenceOf('fenced', { site, values, variant: isAutomatic ? 'rejoining' : manualVariant });
+  if (site.state === 'replaced') return fenced;
+  const step =
+    'After an outage, first have the network between the sites checked. Then rejoin it. Its unreplicated writes are saved.';
+  return { ...fenced, next: commandStep('follow', step) };
 }
 
-function linkProblem(site: Site, primary: Site): Occurrence | undefined {
+function linkProblem(site: Site, primary: Site): Finding | undefined {
   const failing = (wanted: string) =>
     checksOf(site).find((check) => check.name === wanted && check.state !== 'go');
   const isLinkDown = site.status
@@ -97,60 +119,81 @@ function linkProblem(site: Site, primary: Site): Occurrence | undefined {
     return rejoinProblem(site, primary);
   const lag = failing('lag') ?? failing('epoch');
   if (!isLinkDown && lag === undefined) return undefined;
-  const values = { primary: clusterLabel(primary), peer: clusterLabel(site), reason: lag?.reason ?? '' };
-  return primary.status?.protection?.protected
-    ? occurrenceOf(isLinkDown ? 'link-down' : 'secondary-behind', { site, values })
-    : occurrenceOf('unprotected', {
-        site: primary,
-        target: site,
-        values,
-        variant: isLinkDown ? undefined : 'behind',
-      });
+  const names = namesOf(site, primary);
+  const code = isLinkDown ? 'link-down' : 'secondary-behind';
+  const text = isLinkDown
+    ? `${names.primary} serves, but its replication link to ${names.peer} is down.`
+    : `${names.peer} is behind ${names.primary}. ${lag?.reason}`;
+  if (primary.status?.protection?.protected) return { code, site, text };
+  const { kind, next } = CONDITIONS[code];
+  return { code: 'unprotected', site: primary, target: site, text, kind, next };
 }
 
-function protectionProblems(site: Site): readonly Occurrence[] {
-  const { mode, protection } = site.status ?? {};
-  if (mode === 'disabled' || protection?.known === 0)
-    return [occurrenceOf('no-secondary', { site, variant: mode === 'disabled' ? mode : undefined })];
+function protectionProblems(site: Site): readonly Finding[] {
+  const [name, { mode, protection } = {}] = [clusterLabel(site), site.status];
+  if (mode === 'disabled') return [{ code: 'no-secondary', site, text: 'DR replication is not enabled.' }];
+  if (protection?.known === 0) return [{ code: 'no-secondary', site, text: `${name} has no DR secondary.` }];
   if (protection === undefined || (protection.protected && protection.connected === protection.known))
     return [];
-  const values = {
-    primary: clusterLabel(site),
-    count: protection.caught_up ?? 0,
-    known: protection.known ?? 0,
-  };
-  return [
-    occurrenceOf(protection.protected ? 'secondary-behind' : 'unprotected', {
-      site,
-      variant: 'counted',
-      values,
-    }),
-  ];
+  const counted = {
+    kind: 'secondary-behind',
+    site,
+    text: `DR secondaries of ${name} that have caught up: ${protection.caught_up} of ${protection.known}.`,
+    next: commandStep('doctor', 'If this lasts, check the secondaries and their links.'),
+  } as const;
+  return protection.protected
+    ? [{ ...counted, code: 'secondary-behind', risk: 'The others cannot take over without a loss.' }]
+    : [{ ...counted, code: 'unprotected' }];
 }
 
 /**
  * Returns the problems of lost writes. Revived credentials come first, because they grant access. Writes that a restore undid
  * were unwanted, so putting them back is never advised.
  */
-function lostProblems(site: Site, { sets, revived = 0 }: LostWork): readonly Occurrence[] {
+function lostProblems(site: Site, { sets, revived = 0 }: LostWork): readonly Finding[] {
   const failoverSets = sets.filter(({ isOfRestore }) => !isOfRestore);
+  /** Returns a finding for each set in which `countOf` finds writes. */
+  const inSets = (what: string, countOf: (set: StrandedWork) => number, advice: Omit<Finding, 'text'>) =>
+    failoverSets.filter(countOf).map((set) => ({
+      ...advice,
+      site,
+      text: `${what}: ${countOf(set)}.`,
+      args: [`-id=${set.id}`, ...(advice.args ?? [])],
+    }));
+  const ofOlderPrimary: Finding = {
+    code: 'revived',
+    site,
+    text: `Revoked credentials that are valid again on a primary of 0.5.0 or earlier: ${revived}.`,
+    next: 'With the CLI of that version, list them with the subcommand "revived", and revoke by ID those that must not work.',
+  };
   return [
-    occurrenceOf('revived', { site, variant: 'older', values: { count: revived } }),
-    ...failoverSets.map(({ id, revocations: count }) =>
-      occurrenceOf('revived', { site, values: { id, count } }),
+    ...(revived > 0 ? [ofOlderPrimary] : []),
+    ...inSets('Lost revocations that the rejoin could not apply by itself', (set) => set.revocations, {
+      code: 'revived',
+    }),
+    ...inSets('Writes that a failover lost, and that can be put back', (set) => set.ready, {
+      code: 'lost-writes',
+      args: ['-all'],
+    }),
+    ...inSets(
+      'Lost writes that conflict with newer data, or wait for another write',
+      (set) => set.undecided,
+      {
+        code: 'lost-writes',
+        next: commandStep(
+          'put-back',
+          'List them, and decide each with its owner. Drop the stranded set if you leave any out.',
+        ),
+      },
     ),
-    ...failoverSets.map(({ id, ready }) =>
-      occurrenceOf('lost-writes', { site, values: { id, count: ready } }),
+    ...inSets(
+      'Lost changes that take access away, and need a decision',
+      (set) => (set.revocations > 0 ? 0 : set.restrictions),
+      {
+        code: 'lost-writes',
+        risk: CONDITIONS.revived.risk,
+        next: commandStep('put-back', 'List them, and put back those that must hold.'),
+      },
     ),
-    ...failoverSets.map(({ id, undecided: count }) =>
-      occurrenceOf('lost-writes', { site, variant: 'conflicts', values: { id, count } }),
-    ),
-    ...failoverSets.map(({ id, restrictions, revocations }) =>
-      occurrenceOf('lost-writes', {
-        site,
-        variant: 'revocations',
-        values: { id, count: revocations > 0 ? 0 : restrictions },
-      }),
-    ),
-  ].filter(({ values }) => values?.['count'] !== 0);
+  ];
 }

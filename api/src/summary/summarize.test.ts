@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReportedStatus } from '../dr-status.ts';
 import { nodeHealthOf } from '../node-health.ts';
-import { observedClusterOf, whoServes } from '../who-serves.ts';
-import { collectFacts, type Read, readLostWork } from './collect.ts';
-import type { Facts, LostWork, Site, StrandedWork } from './facts.ts';
+import type { LostWork, Site, StrandedWork, Survey } from '../survey/survey.ts';
+import { type Read, readLostWork, surveyDeployment } from '../survey/walk.ts';
+import { observedClusterOf, sightingOf, whoServes } from '../who-serves.ts';
 import { queriedNodeNeedsShares } from './node-problems.ts';
 import { commandAt } from './problem.ts';
 import { summarize } from './summarize.ts';
@@ -13,6 +12,7 @@ import {
   ARMED,
   a,
   b,
+  backups,
   CUT,
   check,
   DOWN,
@@ -21,11 +21,12 @@ import {
   of,
   PROMOTED,
   SEALED,
+  type Status,
   site,
 } from './testing/sites.ts';
 
 const STRANDED = of(a({ lost_writes: { state: 'stranded' } }), b());
-const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Facts => ({
+const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Survey => ({
   ...STRANDED,
   lost: {
     isComplete: true,
@@ -44,7 +45,7 @@ const lost = (work: Partial<LostWork>, set: Partial<StrandedWork>): Facts => ({
     ],
   },
 });
-const REJOINED: ReportedStatus = {
+const REJOINED: Status = {
   lost_writes: { state: 'unknown' },
   secondaries: [{ cluster_name: 'b', connection_status: 'connected', stranded_records_pending: true }],
 };
@@ -52,7 +53,7 @@ const UNREAD = of(site('a', 'serving'), site('b', 'standby'));
 const NO_ANSWER = { asked: nodeHealthOf('https://asked') };
 
 /** The facts, the health followed by the kind of each problem, and the command or else the text of the next step. */
-const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
+const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
   healthy: [of(a(), b()), 'ok'],
   'the data was exported': [
     of(a({}, { exported: true }), b()),
@@ -61,10 +62,6 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   ],
   'a browser cannot read the other site': [
     { ...of(a(), site('b', 'standby')), readsOtherSites: false },
-    'unknown',
-  ],
-  'a node of 0.3.0': [
-    of(a(), { ...b(), nodes: [{ api_address: 'https://b1', state: 'active' }] }),
     'unknown',
   ],
   'seal of a standby node failing': [
@@ -157,14 +154,6 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
     of(a({}, { faults: ['certificate', 'public-address', 'certificate-expired'] }), b()),
     'critical readiness address alert',
     /^Install a new/,
-  ],
-  'primary hidden, link refused by 0.4.0': [
-    of(
-      dead('a'),
-      b({ verdict: { checks: [{ name: 'link', state: 'warn', remedy: 'The primary is up but rejects' }] } }),
-    ),
-    'critical primary-down',
-    /doctor/,
   ],
   'no drill yet': [of(a(), b(check('drill'))), 'ok'],
   'a revoked secondary that still runs': [of(a(), b(), { ...site('c', 'standby'), epoch: 2 }), 'ok'],
@@ -310,8 +299,8 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   ],
   'secondary behind': [of(a(), b(check('lag'))), 'warning secondary-behind', /doctor/],
   'backups failing': [of(a(check('backup')), b()), 'warning backups', /a1: Remedy/],
-  'backups failing on 0.3.0': [
-    { ...of(a(), b()), backups: [{ last_error: 'full' }] },
+  'a backup has an error': [
+    { ...of(a(), b()), ...backups({ last_error: 'full' }) },
     'warning backups',
     /^Correct that error/,
   ],
@@ -347,9 +336,9 @@ const CASES: Readonly<Record<string, readonly [Facts, string, RegExp?]>> = {
   ],
 };
 
-for (const [name, [facts, expected, step = /^$/]] of Object.entries(CASES))
+for (const [name, [survey, expected, step = /^$/]] of Object.entries(CASES))
   test(`${name}: ${expected}`, () => {
-    const { health, problems } = summarize(facts);
+    const { health, problems } = summarize(survey);
     assert.equal([health, ...problems.map(({ kind }) => kind)].join(' '), expected);
     const next = problems[0]?.next;
     assert.match(next?.command ?? next?.text ?? '', step);
@@ -357,8 +346,8 @@ for (const [name, [facts, expected, step = /^$/]] of Object.entries(CASES))
 
 test('with every message replaced by random text, no decision changes', () => {
   const misleading = ['quorum', 'cooldown', 'The primary is up', 'is sealed', 'x509', '{site}', ''];
-  const decisionsIn = (facts: Facts) =>
-    summarize(facts).problems.map(({ code, caused_by, severity, next, section }) => [
+  const decisionsIn = (survey: Survey) =>
+    summarize(survey).problems.map(({ code, caused_by, severity, next, section }) => [
       code,
       caused_by,
       severity,
@@ -366,25 +355,15 @@ test('with every message replaced by random text, no decision changes', () => {
       section,
     ]);
   let drawn = 0;
-  for (const [name, [facts]] of Object.entries(CASES).filter(([name]) => !name.endsWith('0.4.0'))) {
-    const current = JSON.stringify({
-      ...facts,
-      sites: facts.sites.map(({ status, ...rest }) => ({
-        ...rest,
-        status: status && {
-          link_refusal: null,
-          ...status,
-          auto_failover: { cooldown_until: null, reason: '', ...status.auto_failover },
-        },
-      })),
-    });
+  for (const [name, [survey]] of Object.entries(CASES)) {
+    const current = JSON.stringify(survey);
     for (const word of misleading) {
       const reworded = JSON.parse(current, (key, value) =>
         ['reason', 'remedy', 'summary', 'last_error'].includes(key)
           ? `${word} ${(drawn++ * 7919).toString(36)}`
           : value,
       );
-      assert.deepEqual(decisionsIn(reworded), decisionsIn(facts), `${name}, with "${word}"`);
+      assert.deepEqual(decisionsIn(reworded), decisionsIn(survey), `${name}, with "${word}"`);
     }
   }
   const stateOf = (storage_problem: string, storage_problem_code: string) =>
@@ -393,12 +372,6 @@ test('with every message replaced by random text, no decision changes', () => {
     [stateOf('quorum', 'unreachable'), stateOf('other', 'no-quorum')],
     ['no-storage', 'no-quorum'],
   );
-});
-
-test('no problem has a name in braces left', () => {
-  for (const [facts] of Object.values(CASES))
-    for (const { text, risk, next } of summarize(facts).problems)
-      assert.doesNotMatch([text, risk, next.text, next.command].join(), /\{\w+\}/);
 });
 
 test('the status and the list of who serves name the same failover target, the one in the latest epoch', () => {
@@ -413,6 +386,40 @@ test('the status and the list of who serves name the same failover target, the o
   assert.match(whoServes(sightings).summary, /in the latest epoch is b /);
 });
 
+test('the CLI and the Web UI agree about a primary that has left the replication set', async () => {
+  const asked = { api_address: 'https://b1', state: 'active', role: 'secondary' } as const;
+  const status = b({ mode: 'secondary', cluster_id: 'set', ...CUT }).status;
+  // The primary has disabled replication, or leads another set. The server of b may not reach it.
+  for (const set_id of ['', 'other'])
+    for (const state of ['left', 'unreachable'] as const) {
+      const former = { ...observedClusterOf(a(), undefined), state };
+      const clusters = [
+        { ...observedClusterOf(b(), { data: { mode: 'secondary' } }), this_cluster: true },
+        former,
+      ];
+      const read = (async (path) => (path.endsWith('/serving') ? { clusters } : undefined)) as Read;
+      const health = {
+        sealed: false,
+        replication_dr_mode: set_id ? 'primary' : 'disabled',
+        replication_dr_set_id: set_id,
+      };
+      const network = {
+        token: '',
+        hasBatchToken: false,
+        isVerified: () => true,
+        health: async (address: string) => nodeHealthOf(address, 200, JSON.stringify(health)),
+        at: () => async () => undefined,
+      };
+      const sightings = [sightingOf(former, { state: 'serving', epoch: null, set_id }, 'set')];
+      for (const reach of [{ network }, { sightings }]) {
+        const sources = { now: 0, isDenied: false, asked: Promise.resolve(asked), status, read, ...reach };
+        const { serving, problems } = summarize(await surveyDeployment(sources));
+        assert.equal(serving, null);
+        assert.match(problems[0]?.text ?? '', /^a has left this replication set/);
+      }
+    }
+});
+
 test('a revived credential is reported before a heartbeat has counted the stranded writes', async () => {
   const responses: Readonly<Record<string, object>> = {
     'sys/replication/dr/put-back': {
@@ -421,7 +428,7 @@ test('a revived credential is reported before a heartbeat has counted the strand
     'sys/replication/dr/put-back/s': { writes: [{ state: 'ready' }] },
   };
   const { health, problems, notes } = summarize(
-    await collectFacts({
+    await surveyDeployment({
       now: 0,
       isDenied: false,
       asked: Promise.resolve({ api_address: 'https://a1', state: 'active', role: 'primary' }),
@@ -507,7 +514,7 @@ test('a lost quorum leads to a failover only if its DR secondary can take over a
 });
 
 test('clients are kept from a sealed site only while a former primary is away', () => {
-  const stepBeside = (status: ReportedStatus) =>
+  const stepBeside = (status: Status) =>
     summarize(of(a(status), site('b', 'sealed', undefined, SEALED, SEALED, SEALED))).problems[0]?.next.text ??
     '';
   assert.match(stepBeside(PROMOTED), /unseal it.* keep clients away/);
@@ -530,8 +537,8 @@ test('only its own state says whether the asked node needs key shares', () => {
 });
 
 test('the runbook link leads to a node that responds', () => {
-  const facts = of(dead('a'), b(CUT));
-  const links = [facts, { ...facts, ...NO_ANSWER }].map((one) => summarize(one).problems[0]?.runbook);
+  const survey = of(dead('a'), b(CUT));
+  const links = [survey, { ...survey, ...NO_ANSWER }].map((one) => summarize(one).problems[0]?.runbook);
   assert.deepEqual(
     links,
     ['asked', 'b1'].map((host) => `https://${host}/ui/manual/runbook.html#the-primary-is-down`),
@@ -547,12 +554,12 @@ test('a fault links to its alert, and an unknown one is dropped', () => {
 });
 
 test('an automatic failover is noted while its alert lasts', () => {
-  const facts = of(
+  const survey = of(
     a({ auto_failover: { last_failover: { time: '1970-01-01T00:00:00Z', from: 'b', to: 'a' } } }),
     b(),
   );
-  assert.match(summarize(facts).notes.join(), /^a took over from b automatically/);
-  assert.deepEqual(summarize({ ...facts, now: 3_600_000 }).notes, []);
+  assert.match(summarize(survey).notes.join(), /^a took over from b automatically/);
+  assert.deepEqual(summarize({ ...survey, now: 3_600_000 }).notes, []);
 });
 
 test('an address is one word for the shell', () => {
@@ -572,8 +579,8 @@ test('a site counts every node that responds, and says why it does not serve', (
 });
 
 test('a failed backup is one problem, which has the error', () => {
-  const facts = of(a(check('backup', 'warn', 'main')), b());
-  const { problems } = summarize({ ...facts, backups: [{ name: 'main', last_error: 'EACCES' }] });
+  const survey = of(a(check('backup', 'warn', 'main')), b());
+  const { problems } = summarize({ ...survey, ...backups({ name: 'main', last_error: 'EACCES' }) });
   assert.deepEqual(
     problems.map(({ text }) => text),
     ['The backup "main" has failed: EACCES'],

@@ -1,11 +1,11 @@
 /** Reads a server's seal and leader status, and formats them as the rows of `status`. */
 
 import { DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { utcOf } from '@holdfast/api/time';
 import type { Client } from '../client/client.ts';
-import { DR_STATUS, drStatusIn, isStatusClosed } from '../client/dr-status.ts';
+import { DR_STATUS, drStatusIn, isStatusClosed, placeOf } from '../client/dr-status.ts';
 import { isSealedError } from '../client/errors.ts';
 import { lagText, PERFORMANCE_STATUS, performanceStatusIn } from '../client/performance-status.ts';
 import type { ExitCode } from '../command.ts';
@@ -24,7 +24,7 @@ export type SealStatus = {
   readonly seal: TreeMap;
   readonly leader: TreeMap;
   /** The status of both types of replication, where it was asked for. */
-  readonly dr?: ReportedStatus;
+  readonly dr?: AnyStatus;
   readonly performance?: PerformanceStatus;
   /** The listener hides the replication status from this caller. */
   readonly isClosed?: true;
@@ -137,7 +137,7 @@ function performanceRows(status: PerformanceStatus | undefined): readonly (reado
 }
 
 /** The rows of a DR secondary, which is unsealed but serves no clients. */
-function standbyRows(dr: ReportedStatus | undefined): readonly (readonly [string, string])[] {
+function standbyRows(dr: AnyStatus | undefined): readonly (readonly [string, string])[] {
   const mode = textOf(dr?.mode);
   if (mode !== 'secondary' && mode !== 'bootstrapping') return [];
   const since = textOf(dr?.lag_unknown_since);
@@ -151,14 +151,11 @@ function standbyRows(dr: ReportedStatus | undefined): readonly (readonly [string
 }
 
 /** The rows of a fenced primary, which is unsealed but serves no clients. Programs that parse Vault's rows ignore these. */
-function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, string])[] {
+function fenceRows(dr: AnyStatus | undefined): readonly (readonly [string, string])[] {
   if (dr?.role !== 'fenced') return [];
-  const serving = dr.serving ?? {};
-  const name = textOf(serving.cluster_name) || textOf(serving.cluster_id);
-  const address = textOf(serving.api_address) || textOf(serving.cluster_address);
-  const place = [name, address].filter((part) => part !== '').join(' at ') || 'no known cluster';
-  const lastContact = textOf(serving.last_heard);
-  const since = lastContact && ` since ${utcOf(lastContact, Date.now())}`;
+  const { serving } = dr;
+  const place = (serving && placeOf(serving)) || 'no known cluster';
+  const since = serving?.last_heard ? ` since ${utcOf(serving.last_heard, Date.now())}` : '';
   const [cause, step] = dr.fenced?.copy
     ? ['the original of this copy serves', DETACH_COPY]
     : [
@@ -167,7 +164,7 @@ function fenceRows(dr: ReportedStatus | undefined): readonly (readonly [string, 
       ];
   return [
     ['Fenced', `true: ${cause}, and this one serves no client requests`],
-    ['Serves Now', serving.silent === true ? `unknown${since}; it was ${place}` : place],
+    ['Serves Now', serving?.silent ? `unknown${since}; it was ${place}` : place],
     ['What To Do', step],
   ];
 }

@@ -158,7 +158,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     observeOwnCluster: () => locator.observeOwnCluster(),
     peerAddresses: () => locator.peerAddresses(),
     topology: () => locator.topology(),
-    nodeHealth: (address) => locator.nodes.health(address),
+    nodeHealth: (address) => locator.nodeHealth(address),
     workflows: operations.workflows,
     reports: operations.reports,
     enablePrimary: (options) => enablingDr(performance.roles, 'primary', () => enablePrimary(dr, options)),

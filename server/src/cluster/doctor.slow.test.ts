@@ -5,9 +5,9 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
 import { unknownCheck } from '@holdfast/api/doctor/report';
-import { surveyDeployment, type Visitor } from '@holdfast/api/doctor/survey';
 import { nodeHealthOf } from '@holdfast/api/node-health';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
+import { examineNodes, type Visitor } from '@holdfast/api/survey/examine';
 import type { Destination } from '@holdfast/core/backup/deps';
 import { scheduleCheck } from '@holdfast/core/backup/doctor-checks';
 import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
@@ -183,6 +183,7 @@ test('the doctor checks every node of both sites', async (t) => {
     faults = planted;
     gotToken.clear();
     const visitor: Visitor = {
+      isVerified: () => true,
       health: async (address) =>
         faults[nodeAt(address).name]?.isDown
           ? { problem: unknownCheck('nodes', 'down', 'Start it.') }
@@ -206,7 +207,7 @@ test('the doctor checks every node of both sites', async (t) => {
     const first = await visitor.report(at, token);
     assert.ok('report' in first);
     const report = assessDeployment(
-      await surveyDeployment(first, visitor, { token, onCallToken, addresses: [] }),
+      await examineNodes(first, visitor, { token, onCallToken, addresses: [] }),
     );
     faults = {};
     for (const { remedy } of report.findings) assert.notEqual(remedy, '');

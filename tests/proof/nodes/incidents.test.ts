@@ -4,12 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stepOf } from '@holdfast/api/conditions/condition';
+import { stepOf, UNNAMED, worded } from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
-import type { Facts, Site } from '@holdfast/api/summary/facts';
 import { summarize } from '@holdfast/api/summary/summarize';
-import { check, type Node, of, site } from '@holdfast/api/summary/testing/sites';
+import { check, type Node, of, type Status, site } from '@holdfast/api/summary/testing/sites';
+import type { Site, Survey } from '@holdfast/api/survey/survey';
 import { alertRules } from '../../../tools/reference/alert-rules.ts';
 import { evaluate, SHIPPED } from './promtool.ts';
 
@@ -34,6 +33,8 @@ type State = Readonly<Record<Name, keyof typeof NODES>> & {
 
 /** Samples are 15 s apart. Each incident begins after a minute, and lasts longer than the slowest page. */
 const [BEFORE, DURING] = [4, 48];
+
+const ANY_NAMES = { ...UNNAMED, ...Object.fromEntries(Object.keys(UNNAMED).map((name) => [name, '.*'])) };
 
 function* states(): Generator<State> {
   const shapes = Object.keys(NODES).slice(1) as State['a'][];
@@ -88,7 +89,7 @@ function siteOf(state: State, name: Name): Site {
   });
   if (!runs) return site(name, letters.includes('s') ? 'sealed' : 'unreachable', undefined, ...nodes);
   const count = Number(isLinked);
-  const status: ReportedStatus = isPrimary
+  const status: Status = isPrimary
     ? {
         protection: { protected: isLinked, known: Number(!isPromoted), connected: count },
         secondaries: isLinked ? [{ cluster_name: 'b', connection_status: 'connected' }] : [],
@@ -106,7 +107,7 @@ function siteOf(state: State, name: Name): Site {
 }
 
 /** The CLI reads every status. A browser reads only that of the site which an operator opens: the primary, or else a survivor. */
-function factsOf(state: State, isBrowser: boolean): Facts {
+function factsOf(state: State, isBrowser: boolean): Survey {
   const sites = [siteOf(state, 'b'), siteOf(state, 'a')];
   const asked = sites.find(({ state }) => state === 'serving') ?? sites.find(({ status }) => status);
   return {
@@ -229,7 +230,10 @@ test('each incident pages once, and the status and the Web UI name its condition
     assert.ok(inCli && inUi, name);
     assert.deepEqual([inUi.code, inUi.next], [inCli.code, inCli.next], name);
     const own = rules.filter(({ code }) => code === inCli.code);
-    const step = new RegExp(`^${stepOf(CONDITIONS[inCli.code]).text.replace(/\{\w+\}/g, '.*')}$`, 'i');
+    const step = new RegExp(
+      `^${worded(stepOf(CONDITIONS[inCli.code]).text, ANY_NAMES).replace(' (.*)', '.*')}$`,
+      'i',
+    );
     for (const text of [
       inCli.next.text,
       ...own.map(({ nextStep, caution = '' }) => nextStep.replace(caution, '').trim()),
@@ -324,6 +328,22 @@ test('a standing alert, or a recent failover, hides no later outage', (t) => {
     ],
     '15s',
   );
+});
+
+test('a fenced copy pages as a copy, and not as a replaced primary', (t) => {
+  const input_series = Object.entries({
+    up: 1,
+    vault_core_fenced: 1,
+    vault_core_copy: 1,
+    vault_replication_dr_protected: 0,
+    vault_replication_dr_can_take_over: 0,
+    vault_replication_dr_write_lease_held: 0,
+  }).map(([metric, value]) => ({ series: `${metric}{job="holdfast",instance="c"}`, values: `${value}x80` }));
+  const promql_expr_test = [pages('="HoldfastCopy"', 1), pages('!="HoldfastCopy"', 0)].map((one) => ({
+    ...one,
+    eval_time: '20m',
+  }));
+  evaluate(t, SHIPPED, [{ interval: '15s', input_series, promql_expr_test }], '15s');
 });
 
 test('revived credentials page only if whoever has rejoined the site leaves them', (t) => {

@@ -1,5 +1,5 @@
 /** The read function for code that the Web UI shares with the CLI. A failed read yields undefined instead of an error. */
-import { isStatusPath, type Read } from '@holdfast/api/summary/collect';
+import { isStatusPath, type Read } from '@holdfast/api/survey/walk';
 import { statusToken } from '../session/status-token.ts';
 import { callPath } from './call.ts';
 import { dataOf } from './use-typed-read.ts';

@@ -5,10 +5,10 @@
  */
 import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
-import { servingUrl, whoServes } from '@holdfast/api/who-serves';
+import { servingUrl, sightingOf, whoServes } from '@holdfast/api/who-serves';
 import { useEffect, useState } from 'react';
 import { useTypedRead } from '../api/use-typed-read.ts';
-import { list, number, object } from './json-fields.ts';
+import { list } from './json-fields.ts';
 import { otherClusters } from './names.ts';
 import { useCluster } from './use-cluster.ts';
 
@@ -18,20 +18,14 @@ declare const trustedTypes: { createPolicy(name: string, rules: ScriptPolicy): S
 const SCRIPT = '/ui/lookout.js';
 const PEERS_MS = 30_000;
 const PROBE_MS = 2_000;
-const STATES: readonly ObservedCluster['state'][] = [
-  'serving',
-  'standby',
-  'replaced',
-  'sealed',
-  'out-of-service',
-];
 
 /**
  * Returns the peers' states as this browser observes them; undefined until they were queried. Unless `always` is set, they are
  * queried only while the server does not respond.
  */
 export function usePeerProbe(always = false): WhoServes | undefined {
-  const isPaused = useCluster().reachable && !always;
+  const { dr, reachable } = useCluster();
+  const isPaused = reachable && !always;
   const peers = usePeers();
   const urls = peers
     .map(({ api_address, cluster_id }) => servingUrl(api_address)?.concat(cluster_id))
@@ -58,20 +52,7 @@ export function usePeerProbe(always = false): WhoServes | undefined {
       setAnswers(undefined);
     };
   }, [isPaused, worker, urls]);
-  return answers && whoServes(peers.map((peer, at) => observed(peer, answers[at])));
-}
-
-/**
- * Merges the browser's probe results (`own`) into the server's report (`who`). A cluster that the server cannot reach counts as
- * serving if the browser saw it serve.
- */
-export function withOwnObservations(who: WhoServes, own: WhoServes | undefined): WhoServes {
-  const serving = own?.clusters.filter(({ serves }) => serves) ?? [];
-  const seen = (cluster: ObservedCluster) =>
-    (cluster.state === 'unreachable' &&
-      serving.find(({ cluster_id }) => cluster_id === cluster.cluster_id)) ||
-    cluster;
-  return { ...who, clusters: who.clusters.map(seen) };
+  return answers && whoServes(peers.map((peer, at) => sightingOf(peer, answers[at], dr?.setId)));
 }
 
 /** The peers as the server last reported them. */
@@ -100,14 +81,4 @@ function startWorker(): Worker | undefined {
   } catch {
     return undefined;
   }
-}
-
-function observed(peer: ObservedCluster, answer: unknown): ObservedCluster {
-  const { state, epoch } = object(answer) ?? {};
-  return {
-    ...peer,
-    state: STATES.find((known) => known === state) ?? 'unreachable',
-    serves: state === 'serving',
-    epoch: number(epoch) ?? null,
-  };
 }

@@ -2,11 +2,11 @@
  * Polls for the health summary of the whole deployment. It combines this server's status endpoints with the browser's own probes
  * of the other clusters.
  */
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { WhoServes } from '@holdfast/api/failover';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
-import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';
 import { summarize } from '@holdfast/api/summary/summarize';
+import { isStatusPath, type Read, surveyDeployment } from '@holdfast/api/survey/walk';
 import { useEffect, useRef } from 'react';
 import { readerUntil } from '../api/reader.ts';
 import { currentToken } from '../session/session.ts';
@@ -34,7 +34,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
     dr?.lostWrites,
     dr?.protection?.connected,
     dr?.protection?.protected,
-    seen?.clusters.map(({ serves }) => serves),
+    seen?.clusters.map(({ serves, state }) => serves || state === 'left'),
   ]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the next step of one role is wrong for another
   useEffect(() => () => summaryStore.set(undefined), [screen, dr?.mode]);
@@ -46,13 +46,12 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
     let timer: ReturnType<typeof setTimeout> | undefined;
     const round = async (): Promise<void> => {
       const asked = ownHealth();
-      const status =
-        screen === 'sealed' ? undefined : await read<ReportedStatus>('sys/replication/dr/status');
+      const status = screen === 'sealed' ? undefined : await read<AnyStatus>('sys/replication/dr/status');
       // Drop the cached reads when the backup's readiness checks change, because a new or repaired backup shows there first.
-      const checks = status?.verdict?.checks?.filter(({ name }) => name === 'backup') ?? [];
+      const checks = status?.verdict?.checks.filter(({ name }) => name === 'backup') ?? [];
       const current = checks.map(({ subject, state }) => `${subject} ${state}`).join();
       if (current !== backups) [read, backups] = [cacheAuditedReads(readerUntil(abort.signal)), current];
-      const facts = await collectFacts({
+      const survey = await surveyDeployment({
         now: Date.now(),
         isDenied,
         asked,
@@ -61,7 +60,7 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
         sightings: sightings.current?.clusters,
       });
       if (abort.signal.aborted) return;
-      summaryStore.set(summarize(facts));
+      summaryStore.set(summarize(survey));
       timer = setTimeout(() => void round(), isShown ? ROUND_MS : HEADER_ROUND_MS);
     };
     void round();

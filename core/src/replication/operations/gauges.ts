@@ -1,8 +1,9 @@
 /** Publishes the gauges `vault.replication.<kind>.*`, which the alert rules read. */
 import type { Check } from '@holdfast/api/failover';
+import { worstOf } from '@holdfast/api/severity';
 import type { Metrics } from '../../base/env.ts';
 import type { ReplicationKind } from '../skeleton/kind.ts';
-import { CHECK_STATES, worstOf } from './readiness/check.ts';
+import { CHECK_STATES } from './readiness/check.ts';
 
 export type GaugeValues = Readonly<Record<string, number | boolean | null | undefined>>;
 

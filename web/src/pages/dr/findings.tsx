@@ -2,8 +2,9 @@
 import './dr.css';
 import { stepOf } from '@holdfast/api/conditions/condition';
 import { CONDITIONS, type Code } from '@holdfast/api/conditions/table';
-import type { Check, CheckName, CheckState, Step } from '@holdfast/api/failover';
+import type { Check, CheckName, Step } from '@holdfast/api/failover';
 import type { PerformanceCheckName } from '@holdfast/api/performance-readiness';
+import { bySeverity, type Severity } from '@holdfast/api/severity';
 import { useLocation } from 'wouter';
 import type { StatusLabel } from '../../cluster/labels.ts';
 import { ManualLink } from '../../components/manual-link.tsx';
@@ -20,10 +21,11 @@ export type Finding = {
   readonly code?: Code | undefined;
 };
 
-export const CHECK_STATE: Readonly<Record<CheckState | 'skipped', StatusLabel>> = {
+export const CHECK_STATE: Readonly<Record<Severity, StatusLabel>> = {
   go: { text: 'Pass', tone: 'success' },
   warn: { text: 'Warn', tone: 'warning' },
   stop: { text: 'Fail', tone: 'danger' },
+  unknown: { text: 'Unknown', tone: 'neutral' },
   skipped: { text: 'Skipped', tone: 'neutral' },
 };
 
@@ -60,8 +62,7 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
  */
 function Links({ code }: { readonly code: Code }) {
   const condition = CONDITIONS[code];
-  const [label, path] =
-    stepOf({ ...condition, ...condition.variants?.['check'] }).page ?? stepOf(condition).page ?? [];
+  const [label, path] = stepOf({ ...condition, ...condition.ofCheck }).page ?? stepOf(condition).page ?? [];
   const isHere = useLocation()[0] === `/${path}`;
   if (label && path && !isHere) return <StepLink page={{ label, path, address: '' }} />;
   return condition.section && <ManualLink runbook={condition.section} />;
@@ -93,10 +94,9 @@ const CHECKS: Readonly<Record<CheckName | PerformanceCheckName, string>> = {
 
 /** Shows readiness checks, the worst first. */
 export function CheckList({ checks }: { readonly checks: readonly Check<keyof typeof CHECKS>[] }) {
-  const sorted = ['stop', 'warn', 'go'].flatMap((state) => checks.filter((check) => check.state === state));
   return (
     <Findings
-      findings={sorted.map((check) => ({
+      findings={checks.toSorted(bySeverity).map((check) => ({
         ...check,
         state: CHECK_STATE[check.state],
         title: CHECKS[check.name],

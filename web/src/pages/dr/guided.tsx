@@ -13,13 +13,14 @@ import {
   sysReplicationDrSwitchover,
 } from '@holdfast/api/endpoints/sys-replication-failover';
 import { type CheckName, type Plan, type Report, WORKFLOWS, type Workflow } from '@holdfast/api/failover';
+import { withSighting } from '@holdfast/api/who-serves';
 import { useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import { NO_FENCING } from '../../cluster/labels.ts';
-import { usePeerProbe, withOwnObservations } from '../../cluster/lookout.ts';
+import { usePeerProbe } from '../../cluster/lookout.ts';
 import { clusterLabel } from '../../cluster/names.ts';
 import { useCluster, useThisCluster } from '../../cluster/use-cluster.ts';
 import { useWhoServes } from '../../cluster/use-who-serves.ts';
@@ -197,7 +198,10 @@ function Steps(props: StepsProps) {
   const isWarmStandby = useCluster().dr?.source !== undefined;
   const { autoFailover } = useCluster().dr ?? {};
   const own = usePeerProbe(plan.verb !== 'switchover');
-  const seen = who.data && who.error === undefined ? withOwnObservations(who.data, own) : undefined;
+  const seen =
+    who.data && who.error === undefined
+      ? { ...who.data, clusters: who.data.clusters.map((one) => withSighting(one, own?.clusters)) }
+      : undefined;
   const doubts =
     isFailover && seen !== undefined
       ? [...failoverWarnings(seen, now, isWarmStandby), ...unknownStateWarnings(seen, plan.other?.cluster_id)]

@@ -1,7 +1,8 @@
 /** The doctor's checks of the node that serves this page. A browser cannot call the other nodes. */
 import { withCode } from '@holdfast/api/conditions/table';
-import { DOCTOR_CHECKS, type NodeReport, WORST_FIRST } from '@holdfast/api/doctor/report';
+import { DOCTOR_CHECKS, type NodeReport } from '@holdfast/api/doctor/report';
 import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replication-safety';
+import { bySeverity } from '@holdfast/api/severity';
 import { useState } from 'react';
 import type { CallOptions } from '../../api/call.ts';
 import { call } from '../../api/call.ts';
@@ -10,8 +11,6 @@ import { Button } from '../../components/button.tsx';
 import { Card, ErrorNotice } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { CHECK_STATE, Findings } from './findings.tsx';
-
-const STATES = { ...CHECK_STATE, unknown: { text: 'Unknown', tone: 'neutral' } } as const;
 
 export function NodeFindings({ options }: { readonly options: CallOptions }) {
   const { busy, failure, send } = useSending();
@@ -39,11 +38,9 @@ export function NodeFindings({ options }: { readonly options: CallOptions }) {
             Node <code className="muted">{report.api_address}</code>
           </h3>
           <Findings
-            findings={WORST_FIRST.flatMap((state) =>
-              report.checks.filter((check) => check.state === state),
-            ).map((check) => ({
+            findings={report.checks.toSorted(bySeverity).map((check) => ({
               ...withCode(check),
-              state: STATES[check.state],
+              state: CHECK_STATE[check.state],
               title: DOCTOR_CHECKS[check.name],
             }))}
           />

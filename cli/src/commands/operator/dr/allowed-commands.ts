@@ -2,12 +2,11 @@
  * Builds the last table of `operator dr status`, which says which commands are allowed now: first the runbook's workflows, then
  * the low-level API operations.
  */
-import type { CommandStatus, Reported, ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus, CommandStatus } from '@holdfast/api/dr-status';
 import type { Plan, Workflow } from '@holdfast/api/failover';
 import type { Client } from '../../../client/client.ts';
 import { RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
-import { textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { requestDr } from './responses.ts';
 import { NEEDS_WITHOUT_WITNESS } from './without-witness.ts';
@@ -29,17 +28,13 @@ const ALLOWED_WHEN_DISABLED: readonly string[] = [
 ];
 
 /** Formats the table of allowed commands; '' when the server names none. */
-export async function commandsText(client: Client, status: ReportedStatus): Promise<string> {
+export async function commandsText(client: Client, status: AnyStatus): Promise<string> {
   const serves = status.mode === 'primary' && status.role !== 'fenced';
-  // A release without readiness checks has no workflows either.
-  const workflows = serves || status.verdict === undefined ? [] : WORKFLOWS;
+  const workflows = serves || status.mode === 'disabled' ? [] : WORKFLOWS;
   const named = (status.commands ?? []).flatMap((row) =>
     row.command === 'recover' ? recoverRows(row, serves) : [commandRow(row)],
   );
-  const steps =
-    named.length === 0 && status.mode === 'disabled'
-      ? ALLOWED_WHEN_DISABLED.map((name) => [name, 'yes', '-'])
-      : named;
+  const steps = status.mode === 'disabled' ? ALLOWED_WHEN_DISABLED.map((name) => [name, 'yes', '-']) : named;
   if (steps.length === 0) return '';
   const { rows, notes } = withNotes([
     ...(await Promise.all(workflows.map((workflow) => workflowRow(client, workflow)))),
@@ -53,7 +48,7 @@ export async function commandsText(client: Client, status: ReportedStatus): Prom
     .join('\n\n');
 }
 
-function legend({ commands = [] }: ReportedStatus, serves: boolean): readonly string[] {
+function legend({ commands = [] }: AnyStatus, serves: boolean): readonly string[] {
   if (!commands.some(({ command }) => command === 'recover')) return [];
   return [
     serves
@@ -79,7 +74,7 @@ async function workflowRow(client: Client, workflow: Workflow): Promise<readonly
 }
 
 /** In the API, "recover" restarts the replication link. The command of that name recovers deleted items. */
-function recoverRows(row: Reported<CommandStatus>, serves: boolean): readonly (readonly string[])[] {
+function recoverRows(row: CommandStatus, serves: boolean): readonly (readonly string[])[] {
   if (serves) return [commandRow(row)];
   return [
     ['recover', 'no', 'deleted items are recovered on the primary'],
@@ -89,11 +84,8 @@ function recoverRows(row: Reported<CommandStatus>, serves: boolean): readonly (r
 
 const COMMAND_HEADER = ['Command', 'Allowed', 'Why not'];
 
-function commandRow(row: Reported<CommandStatus>): readonly string[] {
-  const allowed = row.allowed === true;
-  const forcible = row.forcible === true;
-  const shown = allowed ? 'yes' : forcible ? 'with force' : 'no';
-  return [textOf(row.command), shown, allowed ? '-' : textOf(row.reason)];
+function commandRow({ command, allowed, forcible, reason = '' }: CommandStatus): readonly string[] {
+  return allowed ? [command, 'yes', '-'] : [command, forcible ? 'with force' : 'no', reason];
 }
 
 /** A longer reason is printed once below the table, because it would be repetitive or make the table too wide. */

@@ -1,5 +1,5 @@
 /** `operator dr demote`: stops a former primary that has not learned of its successor. It needs no link between the sites. */
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { ObservedCluster, Plan, WhoServes } from '@holdfast/api/failover';
 import { clusterWithAddress, writersIn } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
@@ -44,7 +44,7 @@ Usage: {program} operator dr demote [options]
     const reader = client.forPreflight();
     const [status, plan] = await orFail(
       'Error reading replication status',
-      Promise.all([requestDr<ReportedStatus>(reader, 'status'), requestDr<Plan>(reader, 'follow')]),
+      Promise.all([requestDr<AnyStatus>(reader, 'status'), requestDr<Plan>(reader, 'follow')]),
     );
     const { cluster } = plan;
     const name = cluster.cluster_name || cluster.cluster_id;
@@ -80,7 +80,7 @@ Usage: {program} operator dr demote [options]
 });
 
 /** The other primaries of its replication set that this machine or the server finds serving. */
-async function rivalsOf(client: Client, status: ReportedStatus): Promise<readonly ObservedCluster[]> {
+async function rivalsOf(client: Client, status: AnyStatus): Promise<readonly ObservedCluster[]> {
   const found = await Promise.all([
     writersSeenFromHere(client, status),
     requestDr<WhoServes>(client, 'serving').then(

@@ -10,6 +10,7 @@ import { pretendedHost } from '../../../testing/pretended-host.ts';
 import { selfSigned } from '../../../testing/self-signed.ts';
 
 const DOCTOR = 'PUT /v1/sys/replication/dr/doctor';
+const STATUS = 'GET /v1/sys/replication/dr/status';
 const HEALTH = 'GET /v1/sys/health?faults=true';
 const json = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
 
@@ -42,7 +43,7 @@ async function cluster(t: TestContext, address?: string) {
       };
       return json({ data });
     };
-  one.answer(DOCTOR, json({ errors: ['the doctor needs an activation token'] }, 400));
+  one.answer(DOCTOR, json({ errors: ['the doctor needs an activation token'], code: 'no-target' }, 400));
   one.answer(`${DOCTOR}/node`, report(0));
   two.answer(`${DOCTOR}/node`, report(1));
   two.answer(HEALTH, json({ sealed: false, cluster_id: 'a' }, 429));
@@ -58,7 +59,10 @@ test('a failure exits with 2, and an unknown node only with -strict', async (t) 
   const { two, report, doctor } = await cluster(t);
   assert.match(await doctor('-strict'), /^0 .* healthy: 2 nodes checked/);
   two.answer(`${DOCTOR}/node`, json({ errors: ['unsupported path'] }, 404));
-  assert.match(await doctor(), /^0 .* runs 0.3.0 or earlier.* 1 of 2 known nodes could not be checked/);
+  assert.match(
+    await doctor(),
+    /^0 .* gave no report: unsupported path.* 1 of 2 known nodes could not be checked/,
+  );
   assert.match(await doctor('-strict'), /^2 /);
   two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
   assert.match(await doctor(), /^2 .* Split brain/);
@@ -72,6 +76,8 @@ test('on a cluster that follows no primary, the error says what to type', async 
     await doctor(),
     /^2 Error running the doctor: .* the doctor needs an activation token .* -address=PRIMARY_ADDRESS .* PRIMARY_ADDRESS ca_cert=@/,
   );
+  one.answer(STATUS, json({ data: { mode: 'secondary' } }));
+  two.answer(HEALTH, json({ sealed: false, cluster_id: 'b', replication_dr_mode: 'primary' }));
   const serving = { cluster_name: 'b', cluster_id: 'b', api_address: two.address };
   const clusters = [{ ...serving, state: 'serving', serves: true, epoch: 2 }];
   one.answer('GET /v1/sys/replication/dr/serving', json({ data: { serving, summary: '', clusters } }));
@@ -146,13 +152,11 @@ test('an unverified address gets no request, unless the operator names it', asyn
   assert.match(await doctor('-nodes=two'), /^1 -nodes takes URLs/);
 });
 
-test('beside a connection check, a failure of the deployment changes the exit code only with a new flag', async (t) => {
+test('a failure of the deployment exits with 2, although the connection works', async (t) => {
   const { one, two, report, doctor } = await cluster(t);
   one.answer(DOCTOR, json({ data: { verdict: 'go', hops: [] } }));
   two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
-  assert.match(await doctor('-dr-token=on-call'), /^0 .* Split brain.* add -strict/);
-  assert.match(await doctor('-strict'), /^2 /);
-  assert.match(await doctor('-on-call-token=other'), /^2 /);
+  assert.match(await doctor('-dr-token=on-call'), /^2 .* Split brain/);
 });
 
 test('a former primary that only this machine reaches is a split brain until it is fenced, and gets no token', async (t) => {
@@ -162,12 +166,12 @@ test('a former primary that only this machine reaches is a split brain until it 
     { cluster_id: 'a', cluster_name: 'a', api_address: one.address, state: 'serving', epoch: 2 },
     { cluster_id: 'b', cluster_name: 'b', api_address: former.address, state: 'unreachable' },
   ];
-  const status = 'GET /v1/sys/replication/dr/status';
+  const health = { sealed: false, cluster_id: 'b', replication_dr_mode: 'primary' };
+  one.answer(STATUS, json({ data: { mode: 'primary' } }));
   one.answer('GET /v1/sys/replication/dr/serving', json({ data: { clusters } }));
-  former.answer(status, json({ data: { mode: 'primary', role: 'fenced' } }));
+  former.answer(HEALTH, json(health, 503));
   assert.match(await doctor('-strict'), /^0 /);
-  former.answer(status, json({ data: { mode: 'primary' } }));
-  former.answer(HEALTH, json({ sealed: false, cluster_id: 'b' }));
+  former.answer(HEALTH, json(health));
   one.answer(`${DOCTOR}/node`, report(0, { public_addr: former.address }));
   const shown = await doctor();
   assert.match(

@@ -3,7 +3,6 @@
  * checked in stages called hops, such as DNS, route and TLS.
  */
 
-import { lacksConnection } from '@holdfast/api/conditions/released';
 import type { Generated } from '@holdfast/api/doctor/files';
 import { certificatesPem } from '@holdfast/api/pem';
 import type { Client } from '../../../client/client.ts';
@@ -76,9 +75,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
 
       $ {program} operator dr doctor -dr-token="$token"
 
-  The exit code is 2 if a check fails. On a DR secondary or with a witness,
-  only the connection check counts by default. With -strict, every finding
-  counts.
+  The exit code is 2 if a check fails. With -strict, every finding counts.
 `,
   flags: flags({
     'dr-token': DR_TOKEN_FLAG,
@@ -125,14 +122,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
     const report = await printResponse(call, FAILURE, explained, wholeText);
     const [verdict, state] = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
     if (call.flags.strict) return verdict === 'go' && state === 'go' ? 0 : 2;
-    if (verdict === 'stop') return 2;
-    if (state !== 'stop') return 0;
-    // Scripts that use only the flags of 0.3.0 rely on the exit code of the connection check.
-    if (addresses.length > 0 || onCallToken !== '' || generated !== undefined) return 2;
-    call.terminal.warn(
-      'The deployment fails a check. The exit code is that of the connection check; add -strict to include the deployment.',
-    );
-    return 0;
+    return verdict === 'stop' || state === 'stop' ? 2 : 0;
   },
 });
 
@@ -164,8 +154,8 @@ async function generatedOf(file: string, out: string): Promise<Generated | undef
 }
 
 /**
- * Checks both the connection and the deployment. The top-level fields of the result describe the connection, as in earlier
- * releases. On a primary that has no connection to check, they describe the deployment.
+ * Checks both the connection and the deployment. The top-level fields of the result describe the connection.
+ * On a primary that has no connection to check, they describe the deployment.
  */
 async function diagnoseAll(
   call: BaseCall,
@@ -173,7 +163,7 @@ async function diagnoseAll(
   options: Parameters<typeof checkDeployment>[2],
 ): Promise<Secret | undefined> {
   const connection = await ownConnection(client).catch((error: unknown) => {
-    if (error instanceof ApiError && lacksConnection(error.body)) return error;
+    if (error instanceof ApiError && error.body.includes('"code":"no-target"')) return error;
     throw error;
   });
   const found = await checkDeployment(call, client.forPreflight(), options);

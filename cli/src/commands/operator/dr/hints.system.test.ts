@@ -135,7 +135,7 @@ test('a failover names the better cluster last, before it asks for key shares', 
     const seen = { api_address: '', last_contact: null };
     const clusters = [
       { ...seen, ...lisbon, this_cluster: true, state: 'standby', last_index: 7 },
-      { ...seen, cluster_name: 'dublin', state, last_index },
+      { ...seen, cluster_name: 'dublin', state, serves: state === 'serving', last_index },
     ];
     return dr(words, { failover, serving: { clusters } });
   };

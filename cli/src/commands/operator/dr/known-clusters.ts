@@ -5,33 +5,27 @@
  */
 
 import { readFileSync } from 'node:fs';
-import type { Reported, ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { Cluster, ObservedCluster, WhoServes } from '@holdfast/api/failover';
-import type { KnownSite } from '@holdfast/api/summary/collect';
-import type { Site } from '@holdfast/api/summary/facts';
+import type { Site } from '@holdfast/api/survey/survey';
+import type { KnownSite } from '@holdfast/api/survey/walk';
 import { utcOf } from '@holdfast/api/time';
-import {
-  observedClusterOf,
-  type StatusResponse,
-  statusOfHealth,
-  whoServes,
-  writersIn,
-} from '@holdfast/api/who-serves';
+import { observeCluster, whoServes, writersIn } from '@holdfast/api/who-serves';
 import { cachePath, writeCache } from '../../../cache-folder.ts';
 import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
-import { ApiError, isSealedError } from '../../../client/errors.ts';
+import { isSealedError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
-import { anonymousAt } from './other-nodes.ts';
+import { anonymousAt, responseOf } from './other-nodes.ts';
 import { requestDr } from './responses.ts';
 
 /** The timeout of each query. It equals the server's own wait for its peers, so that a failover waits for both at once. */
 const RESPONSE_MS_MAX = 2000;
 
 /** Adds `clusters` to the cache for the address of `client`. */
-export function cacheClusters(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
+function cacheClusters(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
   const named = clusters.filter(({ cluster_name, api_address }) => cluster_name !== '' && api_address !== '');
   if (named.length === 0) return;
   const all = new Map(cachedSites(call, client).map((known) => [known.cluster_name, known]));
@@ -78,20 +72,10 @@ export async function findWhoServes(call: BaseCall, client: Client): Promise<Who
  */
 export async function writersSeenFromHere(
   client: Client,
-  status: ReportedStatus,
+  status: AnyStatus,
 ): Promise<readonly ObservedCluster[]> {
-  const { peers, serving, cluster_id } = status;
-  // Version 0.1.0 names only its primary.
-  const others = peers ?? (serving && !serving.this_cluster ? [serving] : []);
-  return writersIn(await Promise.all(others.map((peer) => observe(client, clusterOf(peer), cluster_id))));
-}
-
-export function clusterOf({
-  cluster_name = '',
-  cluster_id = '',
-  api_address = '',
-}: Reported<Cluster>): Cluster {
-  return { cluster_name, cluster_id, api_address };
+  const { peers = [], cluster_id: setId } = status;
+  return writersIn(await Promise.all(peers.map((peer) => observe(client, peer, setId))));
 }
 
 /** Like `orFail`, but the error of a dead or sealed server also says which cluster serves. */
@@ -152,28 +136,12 @@ async function observeAnyNode(client: Client, site: KnownSite): Promise<Observed
   return all.find(({ state }) => state !== 'unreachable' && state !== 'sealed') ?? all[0];
 }
 
-async function observe(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
-  // The response is not verified, but it only chooses among addresses that a trusted server named.
-  if (!/^https?:\/\//i.test(cluster.api_address)) return observedClusterOf(cluster, undefined);
-  try {
-    const other = anonymousAt(client, cluster.api_address, RESPONSE_MS_MAX);
-    return observedClusterOf(cluster, await publicStatus(other, cluster), setId);
-  } catch (error) {
-    return observedClusterOf(cluster, error instanceof ApiError ? { errors: error.message } : undefined);
-  }
-}
-
-async function publicStatus(client: Client, cluster: Cluster): Promise<StatusResponse | 'sealed'> {
-  try {
-    return { data: await requestDr<ReportedStatus>(client, 'status') };
-  } catch (error) {
-    if (!isStatusClosed(error)) throw error;
-    const { status, body } = await client.request('GET', 'sys/health').catch((refusal: unknown) => {
-      if (refusal instanceof ApiError) return refusal;
-      throw refusal;
-    });
-    return statusOfHealth(cluster, status, JSON.parse(body));
-  }
+function observe(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
+  const get = async (path: string) => {
+    if (!/^https?:\/\//i.test(cluster.api_address)) throw new RequestError('no URL');
+    return responseOf(anonymousAt(client, cluster.api_address, RESPONSE_MS_MAX), path);
+  };
+  return observeCluster(cluster, get, setId);
 }
 
 /** Returns the cached sites for the address of `client`. */
@@ -184,6 +152,10 @@ export function cachedSites(call: BaseCall, client: Client): readonly KnownSite[
   } catch {
     return [];
   }
+}
+
+function clusterOf({ cluster_name, cluster_id, api_address }: Cluster): Cluster {
+  return { cluster_name, cluster_id, api_address };
 }
 
 function fileOf({ host }: BaseCall, address: string): string {

@@ -19,11 +19,8 @@ export function anonymousAt(client: Client, address: string, timeoutMs: number):
   });
 }
 
-/**
- * Whether a token may be sent to `address`: the connection would be verified, or would stay on this machine. The operator vouches
- * for the addresses in `given`.
- */
-export function maySendToken(client: Client, address: string, given: readonly string[] = []): boolean {
+/** Whether a connection to `address` would be verified, or would stay on this machine. The operator vouches for those in `given`. */
+export function isVerified(client: Client, address: string, given: readonly string[] = []): boolean {
   const { transport, address: own } = client.settings;
   const isLocal = ({ hostname }: URL) => isLoopback(hostname.replace(/^\[|\]$/g, ''));
   const url = URL.parse(address);
@@ -34,13 +31,16 @@ export function maySendToken(client: Client, address: string, given: readonly st
     : own.url.protocol === 'http:' && isLocal(own.url) && isLocal(url);
 }
 
+/** Sends a GET below /v1/sys/, and returns the response whatever its status. Throws RequestError without one. */
+export function responseOf(client: Client, path: string, query: Readonly<Record<string, string>> = {}) {
+  return client.request('GET', `sys/${path}`, { query }).catch((error: unknown) => {
+    if (error instanceof ApiError) return error;
+    throw error;
+  });
+}
+
 /** Reads a node's health. Throws RequestError without a response. */
 export async function healthOf(client: Client, address: string): Promise<NodeHealth> {
-  const { status, body } = await client
-    .request('GET', 'sys/health', { query: { faults: 'true' } })
-    .catch((error: unknown) => {
-      if (error instanceof ApiError) return error;
-      throw error;
-    });
+  const { status, body } = await responseOf(client, 'health', { faults: 'true' });
   return nodeHealthOf(address, status, body);
 }

@@ -192,13 +192,13 @@ test("the host's failed checks are reported before a key is requested, and stop 
     reason: 'It cannot be opened.',
     remedy: 'Mend it.',
   };
-  const checks = [row, { ...row, state: 'go', subject: 'other/' }];
-  withStatus(server, { commands, checks });
+  const verdict = { summary: '', checks: [row, { ...row, state: 'go', subject: 'other/' }] };
+  withStatus(server, { commands, verdict });
   const warned = await promote(server, { stdin: 'share-1\nshare-2' });
   assert.equal(warned.code, 0);
   assert.match(warned.text, /WARNING! audit file\/: It cannot be opened\. Mend it\./);
   assert.doesNotMatch(warned.text, /other\//);
-  withStatus(server, { commands, checks, if_promoted: { possible: 'force', reason: 'no device' } });
+  withStatus(server, { commands, verdict, if_promoted: { possible: 'force', reason: 'no device' } });
   const refused = await promote(server, { stdin: 'share-1\nshare-2' });
   assert.deepEqual([refused.code, refused.asked.length], [2, 1]);
   assert.match(refused.text, /Error promoting: no device/);

@@ -4,10 +4,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import { CHECKS_THAT_REFUSE_PROMOTE, type Plan } from '@holdfast/api/failover';
 import { OVERRIDES } from '@holdfast/api/overrides';
-import { utcOf } from '@holdfast/api/time';
 import { splitBrainText } from '@holdfast/api/who-serves';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
@@ -91,7 +90,7 @@ Usage: {program} operator dr promote [options]
       printReadiness(call, status);
       refuseUnlessAllowed(status, call.flags.force);
       if (!call.flags['without-witness']) await refuseWithoutWitness(token.reader, status);
-      printImpact(call, status);
+      if (status.if_promoted) call.terminal.warn(wrap(status.if_promoted.summary));
       printFailedChecks(call, status);
       const danger = primaryRuns(status)
         ? warningOf(status, call.program)
@@ -120,7 +119,7 @@ Usage: {program} operator dr promote [options]
   },
 });
 
-async function readStatus(client: Client): Promise<ReportedStatus> {
+async function readStatus(client: Client): Promise<AnyStatus> {
   return drStatusIn(await client.read(DR_STATUS));
 }
 
@@ -128,7 +127,7 @@ async function readStatus(client: Client): Promise<ReportedStatus> {
  * Reads the role from the DR status, or else from sys/health. The promotion deletes the operation token, so a hardened listener
  * may refuse the status.
  */
-async function readRole(client: Client): Promise<ReportedStatus> {
+async function readRole(client: Client): Promise<AnyStatus> {
   try {
     return await readStatus(client);
   } catch (error) {
@@ -139,13 +138,13 @@ async function readRole(client: Client): Promise<ReportedStatus> {
 }
 
 /** Throws Failure 2 if the server would refuse, before anybody enters a key share. */
-function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
+function refuseUnlessAllowed(status: AnyStatus, force: boolean): void {
   // A cluster without replication names no commands.
   if (status.mode === 'disabled') throw new Failure(2, 'Error promoting: Not a DR secondary.');
   const promote = status.commands?.find((one) => one.command === 'promote');
-  const outlook = status.if_promoted ?? {};
+  const outlook = status.if_promoted;
   if (promote === undefined || promote.allowed === true) {
-    if (outlook.possible !== 'force' || force) return;
+    if (outlook?.possible !== 'force' || force) return;
     throw new Failure(2, wrap(`Error promoting: ${textOf(outlook.reason)}`));
   }
   if (force && promote.forcible) return;
@@ -153,7 +152,7 @@ function refuseUnlessAllowed(status: ReportedStatus, force: boolean): void {
 }
 
 /** Throws Failure 2 if the promotion needs the witness and cannot reach it. */
-async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedStatus): Promise<void> {
+async function refuseWithoutWitness(client: Client, { auto_failover }: AnyStatus): Promise<void> {
   if (auto_failover === undefined || auto_failover.witness?.state === 'reachable') return;
   const { needs } = await orFail('Error promoting', requestDr<Plan>(client.forPreflight(), 'failover'));
   if (needs.includes('without_witness'))
@@ -161,54 +160,35 @@ async function refuseWithoutWitness(client: Client, { auto_failover }: ReportedS
 }
 
 /** Prints the readiness, and which of its checks only force overrides. Vault reports none. */
-function printReadiness(call: BaseCall, status: ReportedStatus): void {
+function printReadiness(call: BaseCall, status: AnyStatus): void {
   const { verdict } = status;
   if (verdict === undefined || status.mode !== 'secondary') return;
-  const skipped = (verdict.checks ?? []).filter(
-    ({ name, state }) => state === 'stop' && CHECKS_THAT_REFUSE_PROMOTE.some((one) => one === name),
+  const skipped = verdict.checks.filter(
+    ({ name, state }) => state === 'stop' && CHECKS_THAT_REFUSE_PROMOTE.includes(name),
   );
-  call.terminal.warn(wrap(textOf(verdict.summary)));
+  call.terminal.warn(wrap(verdict.summary));
   if (skipped.length > 0) call.terminal.warn(`\n-force skips these checks:\n${checksText(skipped)}\n`);
 }
 
-/** Prints which cluster would stop, and what a failover now would lose. */
-function printImpact(call: BaseCall, status: ReportedStatus): void {
-  const summary = textOf(status.if_promoted?.summary);
-  if (summary !== '') {
-    call.terminal.warn(wrap(summary));
-    return;
-  }
-  const records = status.lag_records ?? null;
-  const contact = utcOf(textOf(status.last_contact)) || 'never';
-  const lag =
-    records === null
-      ? 'The replication lag of this cluster is unknown.'
-      : `This cluster is ${records} WAL entries behind the last known index of the primary.`;
-  call.terminal.warn(wrap(`${lag} Last contact with the primary: ${contact}.`));
-}
-
 /** Prints the host checks that failed, which name what the server will lack as the primary. */
-function printFailedChecks(call: BaseCall, status: ReportedStatus): void {
-  for (const check of failingChecks(status).filter((one) => !ALREADY_REPORTED.includes(textOf(one.name)))) {
-    const subject = textOf(check.subject);
-    const what = `${textOf(check.name)}${subject === '' ? '' : ` ${subject}`}`;
-    const text = `${what}: ${textOf(check.reason)} ${textOf(check.remedy)}`;
-    call.terminal.warn(`\n${wrap(`WARNING! ${text}`)}`);
-  }
+function printFailedChecks(call: BaseCall, status: AnyStatus): void {
+  for (const { name, subject, reason, remedy } of failingChecks(status))
+    if (!ALREADY_REPORTED.includes(name))
+      call.terminal.warn(`\n${wrap(`WARNING! ${name}${subject && ` ${subject}`}: ${reason} ${remedy}`)}`);
 }
 
 /**
  * Whether another cluster may still acknowledge writes: the Vault or OpenBao source of a warm standby, a connected primary
  * (unless it was demoted and has closed its WAL to further writes), or the primary that replaced this cluster.
  */
-function primaryRuns(status: ReportedStatus): boolean {
+function primaryRuns(status: AnyStatus): boolean {
   if (status.source !== undefined) return status.source.serves === true;
   const connected = status.connection_state === 'ready' && status.primary_sealed !== true;
   return connected || status.role === 'replaced';
 }
 
 /** Returns the warning about a split brain, and how to avoid one. */
-function warningOf(status: ReportedStatus, program: string): string {
+function warningOf(status: AnyStatus, program: string): string {
   if (status.source !== undefined)
     return wrap(
       `WARNING! The source still serves, and this cluster cannot fence it: both would accept writes (split brain). For a planned cut-over, run "${program} operator dr switchover".`,
@@ -231,8 +211,8 @@ function warningOf(status: ReportedStatus, program: string): string {
 }
 
 /** Warns of a serving cluster to which this one has no link; '' when there is none. */
-async function splitBrainWarning(client: Client, status: ReportedStatus): Promise<string> {
-  const writers = status.peers ? await writersSeenFromHere(client, status) : [];
+async function splitBrainWarning(client: Client, status: AnyStatus): Promise<string> {
+  const writers = await writersSeenFromHere(client, status);
   return writers.map((writer) => wrap(`WARNING! ${splitBrainText(writer)}`)).join('\n');
 }
 
@@ -246,7 +226,7 @@ async function warnOfPrimary(call: BaseCall, warning: string, agreed: boolean): 
 }
 
 /** The server is briefly unavailable while it changes its role. Throws Failure 2 if it does not become primary. */
-async function waitForPrimary(client: Client): Promise<ReportedStatus> {
+async function waitForPrimary(client: Client): Promise<AnyStatus> {
   for (let waits = 0; waits < WAITS_MAX; waits += 1) {
     try {
       const data = await readRole(client);

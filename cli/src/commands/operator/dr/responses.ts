@@ -1,5 +1,4 @@
 /** Requests the responses that `@holdfast/api/failover` declares, and prints what they have in common. */
-import type { Reported } from '@holdfast/api/dr-status';
 import type { Check } from '@holdfast/api/failover';
 import type { Client } from '../../../client/client.ts';
 import { parseBody } from '../../../client/secret.ts';
@@ -27,9 +26,9 @@ export function hangingIndent(lead: string, text: string): string {
   return lead + wrap(text, lead.length).slice(lead.length);
 }
 
-export function checksText(checks: readonly Reported<Check<string>>[]): string {
+export function checksText(checks: readonly Check<string>[]): string {
   return checks
-    .map(({ state = '', name = '', subject = '', reason = '', remedy = '' }) =>
+    .map(({ state, name, subject, reason, remedy }) =>
       hangingIndent(
         `  ${state.padEnd(6)}${name.padEnd(14)}`,
         `${subject && `${subject}: `}${reason} ${remedy}`,

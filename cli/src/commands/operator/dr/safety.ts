@@ -1,8 +1,7 @@
 /** `operator dr safety`: the write lease and synchronous mode of a primary. */
 import type {
+  AnyStatus,
   DurabilityStatus,
-  Reported,
-  ReportedStatus,
   SuspensionStatus,
   WriteLeaseStatus,
 } from '@holdfast/api/dr-status';
@@ -14,7 +13,7 @@ import { Failure } from '../../../failure.ts';
 import { durationText } from '../../../flags/duration.ts';
 import { flags } from '../../../flags/flag.ts';
 import { columns } from '../../../output/table.ts';
-import { numberOf, textOf, textsOf } from '../../../output/tree.ts';
+import { textsOf } from '../../../output/tree.ts';
 import { toPlain } from './responses.ts';
 import { printResponse, rowsOf, rowsTable } from './rows.ts';
 
@@ -59,7 +58,7 @@ Usage: {program} operator dr safety [options] [MOUNT...]
           )
         : client.read(SAFETY);
     await printResponse(call, 'Error with the write lease and synchronous mode', answer, (data) => [
-      columns(safetyRows(toPlain<ReportedStatus>(data))) ||
+      columns(safetyRows(toPlain<AnyStatus>(data))) ||
         'Neither a write lease nor synchronous mode is enabled.',
       textsOf(data.get('suspended_mounts')).length > 0 &&
         `The suspension covers only ${textsOf(data.get('suspended_mounts')).join(', ')}`,
@@ -70,10 +69,10 @@ Usage: {program} operator dr safety [options] [MOUNT...]
 });
 
 /** Returns table rows for the mode of replication, the write lease and a suspension, as far as `status` reports them. */
-export function safetyRows(status: ReportedStatus): [string, string][] {
+export function safetyRows(status: AnyStatus): [string, string][] {
   const { write_lease, durability, safety_suspended, promotion_wait_ms: waitMs = 0 } = status;
   const rows: [string, string][] = [];
-  if (status.durability_mode) rows.push(['Replication', textOf(status.durability_mode.summary)]);
+  if (status.durability_mode) rows.push(['Replication', status.durability_mode.summary]);
   if (write_lease) rows.push(['Write Lease', leaseText(write_lease)]);
   if (durability) rows.push(['Synchronous Mode', durabilityText(durability)]);
   if (safety_suspended) rows.push(['Suspended', suspensionText(safety_suspended)]);
@@ -82,27 +81,26 @@ export function safetyRows(status: ReportedStatus): [string, string][] {
   return rows;
 }
 
-function leaseText(lease: Reported<WriteLeaseStatus>): string {
-  const state = textOf(lease.state);
+function leaseText(lease: WriteLeaseStatus): string {
+  const { state } = lease;
   if (state === 'unneeded') return 'unneeded: no secondary could be promoted';
-  const grants = textsOf(lease.granted_by);
   // Only a witness keeps the lease held without any grant.
-  const by = grants.join(', ') || (state === 'held' ? 'the witness' : 'no secondary');
-  const terms = `${numberOf(lease.require_secondaries)} required, ttl ${durationText(numberOf(lease.ttl_ms))}`;
-  const refused = lease.stop_reads === true ? 'reads and writes' : 'writes';
+  const by = lease.granted_by.join(', ') || (state === 'held' ? 'the witness' : 'no secondary');
+  const terms = `${lease.require_secondaries} required, ttl ${durationText(lease.ttl_ms)}`;
+  const refused = lease.stop_reads ? 'reads and writes' : 'writes';
   return `${state === 'lapsed' ? `LAPSED, ${refused} are refused` : state}: granted by ${by} (${terms})`;
 }
 
-function durabilityText(durability: Reported<DurabilityStatus>): string {
-  const state = textOf(durability.state);
-  const following = textsOf(durability.following).join(', ') || 'no secondary';
-  const terms = `${numberOf(durability.required_secondaries)} required, default ${textOf(durability.default)}`;
+function durabilityText(durability: DurabilityStatus): string {
+  const { state } = durability;
+  const following = durability.following.join(', ') || 'no secondary';
+  const terms = `${durability.required_secondaries} required, default ${durability.default}`;
   return `${state === 'blocked' ? 'BLOCKED, synchronous writes are refused' : state}: followed by ${following} (${terms})`;
 }
 
-function suspensionText(suspension: Reported<SuspensionStatus>): string {
-  if (suspension.lease_only === true)
-    return `the write lease, by a promotion without the witness at ${utcOf(textOf(suspension.time))}, until the witness or the former primary confirms it`;
+function suspensionText(suspension: SuspensionStatus): string {
+  if (suspension.lease_only)
+    return `the write lease, by a promotion without the witness at ${utcOf(suspension.time)}, until the witness or the former primary confirms it`;
   const by = suspension.reason === 'promotion' ? 'the promotion' : 'an operator';
-  return `${suspension.partial === true ? 'for selected mounts ' : ''}by ${by} at ${utcOf(textOf(suspension.time))}, until the secondaries have caught up`;
+  return `${suspension.partial ? 'for selected mounts ' : ''}by ${by} at ${utcOf(suspension.time)}, until the secondaries have caught up`;
 }

@@ -56,12 +56,8 @@ test('a file copy shows its bytes, and both clusters show that it is not yet ver
 test('a secondary without a primary is told what to do', async () => {
   await using server = await fakeServer();
   const secondary = { mode: 'secondary', state: 'idle' };
-  assert.match(
-    await shown(server, { ...secondary, role: 'idle' }),
-    /^What To Do +connect it .*update-primary/m,
-  );
-  const replaced = { ...secondary, role: 'replaced', verdict: { checks: [] } };
-  assert.match(await shown(server, replaced), /^What To Do +connect it .*dr follow/m);
+  for (const role of ['idle', 'replaced'])
+    assert.match(await shown(server, { ...secondary, role }), /^What To Do +connect it .*dr follow/m);
   assert.doesNotMatch(await shown(server, { ...secondary, role: 'secondary' }), /What To Do/);
 });
 
@@ -88,7 +84,7 @@ test('a primary says whether it is protected, and a DR secondary who serves, wha
     mode: 'secondary',
     serving: { this_cluster: false, cluster_name: 'site-a', api_address: 'https://a:8200' },
     if_promoted: { summary: 'It stops.' },
-    checks: [check, { ...check, name: 'clock', state: 'go' }],
+    verdict: { checks: [check, { ...check, name: 'clock', state: 'go' }] },
     commands: [{ command: 'promote', allowed: false, forcible: true, reason: 'replaced' }],
   });
   assert.match(standby, /^Serves Now +site-a at https:\/\/a:8200$/m);

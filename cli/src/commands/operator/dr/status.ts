@@ -2,16 +2,16 @@
 
 import { DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
 import { walEntries } from '@holdfast/api/counted';
-import type { PromotionStatus, Reported, ReportedStatus, SecondaryLink } from '@holdfast/api/dr-status';
-import type { Check, Cluster } from '@holdfast/api/failover';
-import { checksOf } from '@holdfast/api/summary/facts';
+import type { AnyStatus, PromotionStatus, SecondaryLink } from '@holdfast/api/dr-status';
+import type { Check } from '@holdfast/api/failover';
 import { queriedNodeNeedsShares } from '@holdfast/api/summary/node-problems';
 import { summarize } from '@holdfast/api/summary/summarize';
+import { checksOf } from '@holdfast/api/survey/survey';
 import { utcOf } from '@holdfast/api/time';
 import type { SourceStatus } from '@holdfast/api/warm-standby';
 import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
-import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
+import { DR_STATUS, drStatusIn, placeOf } from '../../../client/dr-status.ts';
 import { ApiError, decodedErrors, isSealedError, TransportError } from '../../../client/errors.ts';
 import type { Secret } from '../../../client/secret.ts';
 import { type BaseCall, command } from '../../../command.ts';
@@ -23,14 +23,14 @@ import { isList, textOf } from '../../../output/tree.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { commandsText } from './allowed-commands.ts';
 import { autoFailoverRows } from './auto-failover/print.ts';
-import { cacheClusters, clusterOf, whoServesHint } from './known-clusters.ts';
+import { whoServesHint } from './known-clusters.ts';
 import { rejoinSteps } from './rejoin-steps.ts';
 import { checksText } from './responses.ts';
 import { optionalRow, optionalTimeRow, type Rows } from './rows.ts';
 import { safetyRows } from './safety.ts';
 import { sourceRows } from './source/print.ts';
-import { readDeployment } from './status/deployment.ts';
 import { type Length, summaryText } from './status/print.ts';
+import { readDeployment } from './survey.ts';
 
 const FAILED = 'Error reading replication status';
 const QUORUM_NOTE = 'A cluster without a quorum gives no status, although some of its nodes are up.';
@@ -68,7 +68,6 @@ Usage: {program} operator dr status [options]
     const secret = await readStatus(call, client);
     if (secret?.data === undefined) throw new Failure(2, `${FAILED}: data from server response is empty`);
     const data = drStatusIn(secret);
-    cacheClusters(call, client, clustersIn(data));
     const [found, tables] = await Promise.all([
       readDeployment(call, client, data).then(summarize),
       terminal.format === 'table' && !call.flags.brief && tablesText(client, data, program),
@@ -92,16 +91,16 @@ async function readStatus(call: StatusCall, client: Client): Promise<Secret | un
     // The node is up, and such an error has its own remedy.
     if (error instanceof TransportError && error.tls !== undefined && error.tls !== 'expired')
       throw new Failure(2, `${FAILED}: ${error.message}`);
-    const [facts, hint] = await Promise.all([
+    const [survey, hint] = await Promise.all([
       readDeployment(call, client, error),
       call.flags.brief ? '' : whoServesHint(call, client, error),
     ]);
-    const found = summarize(facts);
+    const found = summarize(survey);
     const text = summaryText(found, call.program, lengthOf(call));
     if (call.flags.brief) throw new Failure(2, `${text}\n\n${briefError(client, error)}`);
     const lacksQuorum = found.problems.some(({ kind }) => kind === 'quorum');
     const advice =
-      isSealedError(error) && queriedNodeNeedsShares(facts) ? `\n\n${unsealAdvice(call.program)}` : '';
+      isSealedError(error) && queriedNodeNeedsShares(survey) ? `\n\n${unsealAdvice(call.program)}` : '';
     const note = lacksQuorum && hint !== '' ? `\n\n${QUORUM_NOTE}` : '';
     throw new Failure(2, `${FAILED}: ${error.message.trimEnd()}${advice}${hint}${note}\n\n${text}`);
   }
@@ -143,7 +142,7 @@ async function withInterimSummary<T>(call: StatusCall, client: Client, response:
   }
 }
 
-async function tablesText(client: Client, data: ReportedStatus, program: string): Promise<string> {
+async function tablesText(client: Client, data: AnyStatus, program: string): Promise<string> {
   if (data.source !== undefined) return warmStandbyText(data, data.source);
   const rows = [
     ...clusterRows(data),
@@ -177,7 +176,7 @@ async function remainingStrandedRows(client: Client): Promise<Rows> {
 }
 
 /** A warm standby shares no WAL, epoch or Merkle root with its source, and few operations apply to it. */
-function warmStandbyText(data: ReportedStatus, source: Reported<SourceStatus>): string {
+function warmStandbyText(data: AnyStatus, source: SourceStatus): string {
   const rows: Rows = [
     ['Key', 'Value'],
     ...optionalRow('Cluster', data.cluster_name),
@@ -203,8 +202,8 @@ function warmStandbyText(data: ReportedStatus, source: Reported<SourceStatus>): 
     .join('\n\n');
 }
 
-function clusterRows(data: ReportedStatus): Rows {
-  const mode = textOf(data.mode);
+function clusterRows(data: AnyStatus): Rows {
+  const { mode, epoch } = data;
   if (mode === 'disabled') return [['Mode', mode]];
   return [
     ...optionalRow('Cluster', data.cluster_name),
@@ -215,7 +214,7 @@ function clusterRows(data: ReportedStatus): Rows {
     ...servingRows(data),
     ['Replication Set', textOf(data.cluster_id)],
     ...(mode === 'primary' ? primaryRows(data) : secondaryRows(data)),
-    ...epochRows(data.epoch),
+    ...optionalRow('Epoch', epoch && `${epoch.counter} since WAL ${epoch.from_index}`),
     ['Merkle Root', textOf(data.merkle_root)],
     ...initialCopyRows(data),
     ...strandedRows(data),
@@ -224,19 +223,13 @@ function clusterRows(data: ReportedStatus): Rows {
   ];
 }
 
-/** The rows for the serving cluster. `serving` is absent from an earlier release, and null when no cluster is known to serve. */
-function servingRows(data: ReportedStatus): Rows {
-  const serving = data.serving;
-  if (serving === undefined) return [];
-  if (serving === null) return [['Serves Now', 'no known cluster']];
-  const lease = data.write_lease ?? {};
-  if (lease.stop_reads === true && lease.state === 'lapsed')
+function servingRows({ serving, write_lease: lease }: AnyStatus): Rows {
+  if (!serving) return [['Serves Now', 'no known cluster']];
+  if (lease?.stop_reads && lease.state === 'lapsed')
     return [['Serves Now', 'unknown: this cluster is out of service']];
-  if (serving.this_cluster === true) return [['Serves Now', 'this cluster']];
-  const name = textOf(serving.cluster_name) || textOf(serving.cluster_id);
-  const address = textOf(serving.api_address) || textOf(serving.cluster_address);
-  const place = [name, address].filter((part) => part !== '').join(' at ');
-  if (serving.silent === true)
+  if (serving.this_cluster) return [['Serves Now', 'this cluster']];
+  const place = placeOf(serving);
+  if (serving.silent)
     return [
       ['Serves Now', `unknown: the link to ${place} is down`],
       ...optionalTimeRow('Last Heard', serving.last_heard),
@@ -248,84 +241,67 @@ function servingRows(data: ReportedStatus): Rows {
   ];
 }
 
-function primaryRows(data: ReportedStatus): Rows {
-  const protection = data.protection ?? {};
-  const isProtected = protection.protected === true ? 'yes' : 'NO';
-  const shown: Rows =
-    data.protection === undefined ? [] : [['Protected', `${isProtected}: ${textOf(protection.reason)}`]];
+function primaryRows(data: AnyStatus): Rows {
+  const { protection, last_promotion: promotion } = data;
   // Scripts wait for the title "Stranded Writes", which means that a stranded set can be read.
   const title = keptOnSecondaries(data).length > 0 ? 'Stranded Writes' : 'Lost Writes';
   return [
-    ...shown,
+    ...optionalRow('Protected', protection && `${protection.protected ? 'yes' : 'NO'}: ${protection.reason}`),
     ['Last WAL', String(data.last_dr_wal ?? 0)],
     ['Known Secondaries', (data.known_secondaries ?? []).join(', ')],
-    ...promotionRows(data.last_promotion),
+    ...optionalRow('Last Promotion', promotion && promotionText(promotion)),
     ...strandedElsewhere(data).map((text) => [title, text] as const),
   ];
 }
 
-function promotionRows(promotion: ReportedStatus['last_promotion']): Rows {
-  if (!promotion) return [];
-  if (promotion.source)
-    return [['Last Promotion', `${utcOf(textOf(promotion.time))}. ${promotion.source.summary}`]];
-  return [['Last Promotion', `${utcOf(textOf(promotion.time))}, ${lossText(promotion)}`]];
+function promotionText(promotion: PromotionStatus): string {
+  return (
+    utcOf(promotion.time) + (promotion.source ? `. ${promotion.source.summary}` : `, ${lossText(promotion)}`)
+  );
 }
 
 /**
  * Describes what a promotion lost. Only the former primary knows the writes that it had not announced, so a count of 0 means
  * little before it rejoins.
  */
-function lossText(promotion: Reported<PromotionStatus>): string {
-  if (promotion.planned === true) return 'no data loss';
-  const stranded = promotion.stranded_records ?? null;
-  if (stranded !== null) {
-    if (stranded === 0) return 'no data loss: the former primary is back and had no unreplicated writes';
-    // Absent from an earlier release.
-    return (promotion.stranded_records_kept ?? stranded) === 0
-      ? `the former primary is back; its stranded writes (${walEntries(stranded)}) have since been dropped`
-      : `the former primary is back and has stranded writes (${walEntries(stranded)})`;
-  }
-  const unknown = 'data loss unknown until the former primary is back';
-  const lost = promotion.known_lost_records ?? null;
-  return lost === null || lost === 0 ? unknown : `${unknown}, at least ${walEntries(lost)}`;
+function lossText(promotion: PromotionStatus): string {
+  const {
+    planned,
+    stranded_records: stranded,
+    stranded_records_kept: kept,
+    known_lost_records: lost,
+  } = promotion;
+  if (planned) return 'no data loss';
+  if (stranded === 0) return 'no data loss: the former primary is back and had no unreplicated writes';
+  if (!stranded)
+    return `data loss unknown until the former primary is back${lost ? `, at least ${walEntries(lost)}` : ''}`;
+  return kept === 0
+    ? `the former primary is back; its stranded writes (${walEntries(stranded)}) have since been dropped`
+    : `the former primary is back and has stranded writes (${walEntries(stranded)})`;
 }
 
 /**
  * Returns a line for each secondary that keeps stranded writes, according to the primary's status `data`. If no cluster is known
  * to keep any, it returns the primary's summary of lost writes, if there is one.
  */
-export function strandedElsewhere(data: ReportedStatus): readonly string[] {
+export function strandedElsewhere(data: AnyStatus): readonly string[] {
   // A replaced primary no longer learns of them.
   if (data.role === 'fenced') return [];
-  const lost = data.lost_writes ?? {};
   const kept = keptOnSecondaries(data);
-  const here = (data.stranded_sets ?? 0) > 0;
-  return kept.length > 0 || here || !data.lost_writes ? kept : [textOf(lost.summary)];
+  return kept.length > 0 || data.stranded_sets || !data.lost_writes ? kept : [data.lost_writes.summary];
 }
 
-function keptOnSecondaries(data: ReportedStatus): readonly string[] {
-  return (data.secondaries ?? []).flatMap((row) => {
-    const records = row.stranded_records ?? null;
-    if (records === null || records === 0) return [];
-    const at = textOf(row.api_address);
-    const place = `${textOf(row.node_id)}${at === '' ? '' : ` at ${at}`}`;
-    return [`${walEntries(records)} kept on ${place}: run "operator dr put-back" here`];
-  });
+function keptOnSecondaries({ secondaries = [] }: AnyStatus): readonly string[] {
+  return secondaries.flatMap(({ stranded_records: records, node_id, api_address }) =>
+    records
+      ? `${walEntries(records)} kept on ${node_id}${api_address && ` at ${api_address}`}: run "operator dr put-back" here`
+      : [],
+  );
 }
 
-function withoutPrimaryRows(data: ReportedStatus): Rows {
-  if (data.role !== 'idle' && data.role !== 'replaced') return [];
-  // Version 0.1.0 has neither readiness nor workflows.
-  const how = data.verdict ? '"operator dr follow"' : 'update-primary';
-  return [['What To Do', `connect it to the primary with ${how}, or promote it if there is no primary`]];
-}
-
-function secondaryRows(data: ReportedStatus): Rows {
-  const progress = data.merkle_sync_progress ?? {};
-  const synchronized: Rows =
-    data.merkle_sync_progress === undefined
-      ? []
-      : [['Synchronized Keys', `${String(progress.sync_progress)}/${String(progress.sync_total_keys)}`]];
+function secondaryRows(data: AnyStatus): Rows {
+  const { merkle_sync_progress: progress, unapplied_records: unapplied, role } = data;
+  const follow = 'connect it to the primary with "operator dr follow", or promote it if there is no primary';
   return [
     ['Secondary ID', textOf(data.secondary_id)],
     ['Connection', textOf(data.connection_state)],
@@ -333,49 +309,41 @@ function secondaryRows(data: ReportedStatus): Rows {
     // Among several DR secondaries, the one with the highest number has the most data.
     ...optionalRow('Last WAL', data.last_wal),
     ['Last Remote WAL', String(data.last_remote_wal ?? 0)],
-    ...unappliedWalRows(data),
+    ...optionalRow(
+      'Last Durable WAL',
+      unapplied ? `${data.last_durable_wal} (${unapplied} not yet applied)` : null,
+    ),
     ...lagRows(data),
     ...optionalTimeRow('Last Contact', data.last_contact),
-    ...synchronized,
+    ...optionalRow('Synchronized Keys', progress && `${progress.sync_progress}/${progress.sync_total_keys}`),
     ...optionalRow(
       'Copied Bytes',
       data.sync_total_bytes && `${data.sync_bytes ?? 0}/${data.sync_total_bytes}`,
     ),
     ...optionalRow('If Promoted', data.if_promoted?.summary),
-    ...checksRow(data),
-    ...withoutPrimaryRows(data),
+    ['Checks', checksCount(data)],
+    ...optionalRow('What To Do', role === 'idle' || role === 'replaced' ? follow : null),
   ];
 }
 
 /** The initial sync of this cluster, and of each of its secondaries. */
-function initialCopyRows({ initial_copy: own, secondaries = [] }: ReportedStatus): Rows {
-  const checked = own?.total_keys ? ` (${own.verified_keys ?? 0}/${own.total_keys} keys checked)` : '';
+function initialCopyRows({ initial_copy: own, secondaries = [] }: AnyStatus): Rows {
+  const checked = own?.total_keys ? ` (${own.verified_keys}/${own.total_keys} keys checked)` : '';
   const states = [
-    ...(own ? [textOf(own.state) + checked] : []),
-    ...secondaries.flatMap((row) =>
-      row.initial_copy ? [`${textOf(row.node_id)}: ${textOf(row.initial_copy.state)}`] : [],
-    ),
+    ...(own ? [own.state + checked] : []),
+    ...secondaries.flatMap((row) => (row.initial_copy ? [`${row.node_id}: ${row.initial_copy.state}`] : [])),
   ];
   return states.map((state) => ['Initial Copy', state]);
 }
 
-function unappliedWalRows({ last_durable_wal: durable, unapplied_records: unapplied }: ReportedStatus): Rows {
-  return unapplied ? [['Last Durable WAL', `${String(durable)} (${unapplied} not yet applied)`]] : [];
-}
-
-function lagRows(data: ReportedStatus): Rows {
-  // Version 0.1.0 keeps reporting the last lag that it knew.
-  const lost = data.connection_state !== 'ready' && data.primary_sealed !== true;
-  const since = textOf(data.lag_unknown_since ?? (lost ? data.last_contact : null));
-  const seconds = data.lag_seconds ?? null;
-  if (since !== '')
-    return [
-      ['Lag in Records', unknownSince(since)],
-      ...optionalRow('Lag in Seconds', seconds === null ? null : `up to ${String(seconds)}`),
-    ];
+function lagRows({
+  lag_unknown_since: since,
+  lag_records: records,
+  lag_seconds: seconds = null,
+}: AnyStatus): Rows {
   return [
-    ...optionalRow('Lag in Records', data.lag_records),
-    ...optionalRow('Lag in Seconds', data.lag_seconds),
+    ...optionalRow('Lag in Records', since ? unknownSince(since) : records),
+    ...optionalRow('Lag in Seconds', since && seconds !== null ? `up to ${seconds}` : seconds),
   ];
 }
 
@@ -383,80 +351,53 @@ function unknownSince(time: string): string {
   return `unknown since ${utcOf(time, Date.now())}`;
 }
 
-function strandedRows(data: ReportedStatus): Rows {
-  const sets = data.stranded_sets ?? null;
-  if (sets === null || sets === 0) return optionalRow('Stranded Sets', sets);
-  const where = data.role === 'primary' ? 'here' : 'on the primary';
-  return [['Stranded Sets', `${String(sets)}, with lost writes: run "operator dr put-back" ${where}`]];
+function strandedRows({ stranded_sets: sets, role }: AnyStatus): Rows {
+  const where = role === 'primary' ? 'here' : 'on the primary';
+  return optionalRow(
+    'Stranded Sets',
+    sets && `${sets}, with lost writes: run "operator dr put-back" ${where}`,
+  );
 }
 
-function epochRows(epoch: ReportedStatus['epoch']): Rows {
-  if (!epoch) return [];
-  return [['Epoch', `${String(epoch.counter)} since WAL ${String(epoch.from_index)}`]];
-}
-
-function rejoinsByItself({ auto_failover }: ReportedStatus): boolean {
+function rejoinsByItself({ auto_failover }: AnyStatus): boolean {
   return (auto_failover?.rejoin?.state ?? 'stopped') !== 'stopped';
 }
 
-function fenceRows(data: ReportedStatus): Rows {
-  const fence = data.fenced;
-  if (!fence) return [];
-  if (fence.copy)
-    return [
-      ['Fenced', textOf(fence.reason)],
-      ['What To Do', DETACH_COPY],
-    ];
-  const epoch = fence.epoch;
-  const of = epoch ? ` (epoch ${epoch.counter ?? 0})` : '';
+function fenceRows(data: AnyStatus): Rows {
+  if (!data.fenced) return [];
+  const { copy, reason, epoch } = data.fenced;
+  const rejoin = rejoinsByItself(data)
+    ? 'wait: it rejoins the new primary by itself'
+    : 'demote it, then rejoin it to the new primary with the commands below';
   return [
-    ['Fenced', `${textOf(fence.reason)}${of}`],
-    [
-      'What To Do',
-      rejoinsByItself(data)
-        ? 'wait: it rejoins the new primary by itself'
-        : 'demote it, then rejoin it to the new primary with the commands below',
-    ],
+    ['Fenced', epoch && !copy ? `${reason} (epoch ${epoch.counter})` : reason],
+    ['What To Do', copy ? DETACH_COPY : rejoin],
   ];
 }
 
 const SECONDARY_HEADER = ['Secondary', 'Connection', 'Address', 'Lag in Records', 'Last Heartbeat'];
 
-function secondaryRow(row: Reported<SecondaryLink>): readonly string[] {
-  const lag = row.lag_records ?? null;
-  const lost = row.connection_status !== 'connected';
-  const since = textOf(row.lag_unknown_since ?? (lost ? row.last_heartbeat : null));
-  const unconfirmed = lag === null || lag === 0 ? '' : `; ${walEntries(lag)} unconfirmed`;
-  return [
-    textOf(row.node_id),
-    textOf(row.connection_status),
-    textOf(row.api_address),
-    since !== '' ? unknownSince(since) + unconfirmed : lag === null ? '' : String(lag),
-    utcOf(textOf(row.last_heartbeat)),
-  ];
+function secondaryRow(row: SecondaryLink): readonly string[] {
+  const { lag_records: lag, lag_unknown_since: since } = row;
+  const unconfirmed = lag ? `; ${walEntries(lag)} unconfirmed` : '';
+  const shownLag = since ? unknownSince(since) + unconfirmed : String(lag ?? '');
+  return [row.node_id, row.connection_status, row.api_address, shownLag, utcOf(row.last_heartbeat ?? '')].map(
+    textOf,
+  );
 }
 
-/** The row that counts the checks. `checks` is absent from an earlier release, and on a cluster that is not a DR secondary. */
-function checksRow(data: ReportedStatus): Rows {
-  if (data.checks === undefined) return [];
-  const all = checksOf({ status: data }).length;
-  const failing = failingChecks(data).length;
-  if (all === 0) return [['Checks', 'not run yet']];
-  return [['Checks', failing === 0 ? `all ${all} passed` : `${failing} of ${all} need attention, see below`]];
+function checksCount(data: AnyStatus): string {
+  const [all, failing] = [checksOf({ status: data }).length, failingChecks(data).length];
+  return failing === 0 ? `all ${all} passed` : `${failing} of ${all} need attention, see below`;
 }
 
 const CHECK_HEADER = ['Check', 'Of', 'State', 'Result'];
 
-function checkRow(row: Reported<Check>): readonly string[] {
-  const result = [textOf(row.reason), textOf(row.remedy)].filter((part) => part !== '');
-  return [textOf(row.name), textOf(row.subject) || '-', textOf(row.state), result.join(' ')];
+function checkRow({ name, subject, state, reason, remedy }: Check): readonly string[] {
+  return [name, subject || '-', state, `${reason} ${remedy}`];
 }
 
 /** The checks that warn or fail. */
-export function failingChecks(status: ReportedStatus): readonly Reported<Check>[] {
+export function failingChecks(status: AnyStatus): readonly Check[] {
   return checksOf({ status }).filter((check) => check.state !== 'go');
-}
-
-function clustersIn(status: ReportedStatus): readonly Cluster[] {
-  return [status.serving ?? {}, ...(status.secondaries ?? [])].map(clusterOf);
 }

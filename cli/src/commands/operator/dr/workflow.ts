@@ -4,8 +4,7 @@
  * -force, because of its `obstacles`) or `done` (already complete). The server holds the logic and saves the progress, so the
  * command can be interrupted at any time.
  */
-import { isServingObstacle } from '@holdfast/api/conditions/released';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { ObservedCluster, Plan, Report, WhoServes, Workflow } from '@holdfast/api/failover';
 import { OVERRIDES } from '@holdfast/api/overrides';
 import { bestFailoverTarget, clusterWithAddress, splitBrainText } from '@holdfast/api/who-serves';
@@ -132,7 +131,7 @@ async function planAndRun(
 
 /** Returns the other clusters that accept writes. Empty if the server returns no status; the plan then reports why. */
 function otherPrimaries(client: Client): Promise<readonly ObservedCluster[]> {
-  return requestDr<ReportedStatus>(client, 'status').then(
+  return requestDr<AnyStatus>(client, 'status').then(
     (status) => writersSeenFromHere(client, status),
     () => [],
   );
@@ -141,7 +140,9 @@ function otherPrimaries(client: Client): Promise<readonly ObservedCluster[]> {
 /** Adds the active primaries that only this machine can reach. */
 function withWriters(plan: Plan, writers: readonly ObservedCluster[]): Plan {
   if (plan.possible === 'no' || plan.possible === 'done') return plan;
-  const more = writers.filter((writer) => !isServingObstacle(plan, writer)).map(splitBrainText);
+  const more = writers
+    .filter((writer) => !plan.serving_obstacles?.includes(writer.cluster_id))
+    .map(splitBrainText);
   return more.length === 0 ? plan : { ...plan, possible: 'force', obstacles: [...more, ...plan.obstacles] };
 }
 
@@ -217,9 +218,8 @@ function warningsText({ clusters }: WhoServes, plan: Plan): string {
   return clusters
     .filter(({ this_cluster }) => !this_cluster)
     .flatMap((other) => {
-      if (isServingObstacle(plan, other)) return [];
-      if (other.serves || other.state === 'serving')
-        return `${clusterWithAddress(other)} is running and serving clients.`;
+      if (plan.serving_obstacles?.includes(other.cluster_id)) return [];
+      if (other.serves) return `${clusterWithAddress(other)} is running and serving clients.`;
       if (other.state === 'standby' && other.last_index === null)
         return `It is unknown whether ${clusterWithAddress(other)} has newer data than this cluster. Read its status.`;
       const isAhead = other.state === 'standby' && bestFailoverTarget([...own, other]) === other;

@@ -5,13 +5,11 @@
  * could reach itself. No question changes anything at the original.
  */
 
-import { withoutTrailingSlashes } from '@holdfast/api/text';
-import { text } from '../../../base/bytes.ts';
 import type { Crypto } from '../../../base/crypto.ts';
 import type { Signal } from '../../../base/env.ts';
 import { STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
 import { Fault } from '../../../base/refusal.ts';
-import { createScope, orAborted, withDeadline } from '../../../base/scope.ts';
+import { createScope, withDeadline } from '../../../base/scope.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { peerPin } from '../../link/dial.ts';
 import type { CertificatePair, Certificates } from '../../link/enroll/certificates.ts';
@@ -20,6 +18,7 @@ import { addressesOf, clientMaterialOf } from '../../link/primary-link.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { ALPN_DR, channelOver } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
+import { publicGet } from '../public-get.ts';
 import type { Link, Peer, RoleRow } from '../rows.ts';
 
 /** The secondary id that a copy presents. No real one can contain a space. */
@@ -123,14 +122,8 @@ export async function isActive(
 ): Promise<boolean> {
   if (outside === undefined) return false;
   return withDeadline(env.timers, STARTUP_CHECK_MS_MAX, 'no response', async (signal) => {
-    const get = async (address: string, path: string): Promise<Json> => {
-      const url = `${withoutTrailingSlashes(address)}/v1/sys/${path}`;
-      const { body } = await orAborted(
-        outside.http({ method: 'GET', url, unverified: true }, signal),
-        signal,
-      );
-      return JSON.parse(text(body));
-    };
+    const get = async (address: string, path: string): Promise<Json> =>
+      JSON.parse((await publicGet(outside, address, signal)(path)).body);
     let health = await get(author.apiAddress, 'health');
     if (health['cluster_id'] === author.clusterId && health['standby'] === true)
       health = await get(String((await get(author.apiAddress, 'leader'))['leader_address']), 'health');

@@ -2,7 +2,6 @@
 
 import {
   type DoctorPeer,
-  isFinding,
   type NodeAddresses,
   type NodeCheck,
   type NodeReport,
@@ -10,6 +9,7 @@ import {
   type Setting,
 } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
+import { isFinding } from '@holdfast/api/severity';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
 import { createScope } from '../../../base/scope.ts';

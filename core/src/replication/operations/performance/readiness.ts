@@ -12,11 +12,12 @@ import {
   RETAINED_REMEDY,
   RETAINED_TEXT,
 } from '@holdfast/api/performance-status';
+import { worstOf } from '@holdfast/api/severity';
 import type { DeviceState } from '../../../model/audit/broker.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { durationText, timeOrNull } from '../../skeleton/words.ts';
-import { DAMAGE_REMEDY, go, stop, warn, worstOf } from '../readiness/check.ts';
+import { DAMAGE_REMEDY, go, stop, warn } from '../readiness/check.ts';
 
 export type ReadinessFacts = {
   readonly status: PerformanceStatus;

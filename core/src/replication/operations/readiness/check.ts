@@ -19,10 +19,6 @@ const finding =
   });
 export const [warn, stop] = [finding('warn'), finding('stop')];
 
-export function worstOf(checks: readonly Check<string>[]): CheckState {
-  return CHECK_STATES.findLast((state) => checks.some((check) => check.state === state)) ?? 'go';
-}
-
 /**
  * Whether this failed check means that the cluster could not serve. Any failed check keeps automatic failover from arming, but
  * once the primary is lost, only these still stop it.

@@ -7,6 +7,7 @@ import { AFTER_EXPORT } from '@holdfast/api/conditions/shared-advice';
 import { withCode } from '@holdfast/api/conditions/table';
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
+import { worstOf } from '@holdfast/api/severity';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import type { LastCheck } from '../../dr/facts/last-check.ts';
 import { lagRecords, lagUnknownSince, missingRecords, unappliedRecords } from '../../dr/facts/outlook.ts';
@@ -21,7 +22,7 @@ import { type Protection, protectionOf, protectionText } from '../facts/protecti
 import type { DrSnapshot } from '../facts/snapshot.ts';
 import { sourceSummary } from '../facts/source.ts';
 import { clusterNameOf, daysAgo, daysSince, OR_BATCH_TOKEN } from '../facts/words.ts';
-import { DAMAGE_REMEDY, go, stop, warn, worstOf } from './check.ts';
+import { DAMAGE_REMEDY, go, stop, warn } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
 import { ownSealCheck, peerSealChecks } from './seal-checks.ts';

@@ -2,14 +2,15 @@
 
 import type { ObservedCluster, WhoServes } from '@holdfast/api/failover';
 import type { TopologyCluster } from '@holdfast/api/history';
-import { withoutTrailingSlashes } from '@holdfast/api/text';
-import { observedClusterOf, statusOfHealth, whoServes } from '@holdfast/api/who-serves';
-import { text } from '../../../base/bytes.ts';
+import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
+import { observeCluster, observedClusterOf, whoServes } from '@holdfast/api/who-serves';
 import type { Signal } from '../../../base/env.ts';
 import { sealedRefusal } from '../../../base/refusal.ts';
-import { createScope, orAborted } from '../../../base/scope.ts';
+import { createScope, withDeadline } from '../../../base/scope.ts';
+import { SingleFlight } from '../../../base/single-flight.ts';
 import type { Dr } from '../../dr/dr.ts';
 import { isPrimaryReachable, servingClusterOf } from '../../dr/facts/serving.ts';
+import { publicGet } from '../../dr/public-get.ts';
 import type { Peer } from '../../dr/rows.ts';
 import { isRefusedByPrimary } from '../../dr/secondary/view.ts';
 import { isUnsealed } from '../../dr/source/follower.ts';
@@ -17,7 +18,6 @@ import type { OperationsDeps } from '../deps.ts';
 import { type PeerRegistry, storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, selfOf } from '../facts/peers.ts';
 import { type DrSnapshot, drSnapshotOf, isSealed, type SnapshotSource } from '../facts/snapshot.ts';
-import { NodeProbe } from './node-probe.ts';
 import type { StatusReader } from './reader.ts';
 import { topologyOf } from './topology.ts';
 
@@ -35,11 +35,11 @@ const RESPONSE_MS_MAX = 2000;
 const CACHED_MS = 1000;
 
 export class PrimaryLocator {
-  readonly nodes: NodeProbe;
   readonly #dr: LocatorContext;
   readonly #outside: OperationsDeps['outside'];
   readonly #peers: PeerRegistry;
   readonly #status: StatusReader;
+  readonly #healthRequests = new SingleFlight<NodeHealth>();
   #round: Round | undefined;
 
   constructor(
@@ -48,7 +48,6 @@ export class PrimaryLocator {
     peers: PeerRegistry,
     status: StatusReader,
   ) {
-    this.nodes = new NodeProbe(dr.deps.env, outside);
     this.#outside = outside;
     this.#dr = dr;
     this.#peers = peers;
@@ -76,6 +75,17 @@ export class PrimaryLocator {
     // This node may have been sealed in the seconds that the other clusters took to respond.
     if (this.#dr.deps.identity() === undefined) throw sealedRefusal();
     return topologyOf(drSnapshotOf(this.#dr), this.#peers.known(), clusters);
+  }
+
+  /** Reads a node's sys/health, for a client that reaches only this one. Callers share a request, so each node gets one at a time. */
+  nodeHealth(address: string): Promise<NodeHealth> {
+    const read = (signal: Signal) => publicGet(this.#outside, address, signal)('health?faults=true');
+    return this.#healthRequests.share(address, () =>
+      withDeadline(this.#dr.deps.env.timers, RESPONSE_MS_MAX, 'timed out', read).then(
+        ({ status, body }) => nodeHealthOf(address, status, body),
+        () => nodeHealthOf(address),
+      ),
+    );
   }
 
   /** Describes this cluster. Undefined on a sealed node that belongs to no replication set. */
@@ -111,7 +121,9 @@ export class PrimaryLocator {
     const deadline = createScope();
     timers.sleep(RESPONSE_MS_MAX, deadline.signal).then(deadline.end, () => undefined);
     const result = Promise.all(
-      peers.map((peer) => query(this.#outside, peer, setId, deadline.signal)),
+      peers.map((peer) =>
+        observeCluster(clusterView(peer), publicGet(this.#outside, peer.apiAddress, deadline.signal), setId),
+      ),
     ).finally(() => {
       round.expiresMonotonic = clock.monotonic() + CACHED_MS;
       return deadline.end();
@@ -153,34 +165,4 @@ function withLinkedPrimary(
       ? { ...seen, state: 'serving', serves: true, epoch: primary.epoch ?? null }
       : seen,
   );
-}
-
-/**
- * Reads a peer's public status. TLS is not verified, because a sealed node has no CA for a private certificate. The request
- * carries no secret, and the response only selects among the addresses that are stored here.
- */
-async function query(
-  outside: OperationsDeps['outside'],
-  peer: Peer,
-  setId: string,
-  signal: Signal,
-): Promise<ObservedCluster> {
-  const cluster = clusterView(peer);
-  if (outside === undefined) return observedClusterOf(cluster, undefined);
-  const get = (path: string) => {
-    const url = `${withoutTrailingSlashes(peer.apiAddress)}/v1/sys/${path}`;
-    return orAborted(outside.http({ method: 'GET', url, unverified: true }, signal), signal);
-  };
-  try {
-    const status = await get('replication/dr/status');
-    if (status.status === 200) return observedClusterOf(cluster, JSON.parse(text(status.body)), setId);
-    const health = await get('health');
-    return observedClusterOf(
-      cluster,
-      statusOfHealth(cluster, health.status, JSON.parse(text(health.body))),
-      setId,
-    );
-  } catch {
-    return observedClusterOf(cluster, undefined);
-  }
 }

@@ -1,7 +1,7 @@
 /** During an outage a status reports what is known now, and never presents a stale value as current. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { TestEnv } from '../../../base/testing/env.ts';
 import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
@@ -117,7 +117,7 @@ for (const name of ['a', 'c']) {
     await updatePrimary(b, name === 'a' ? a : c, name);
     const seen = new Set<string>();
     await world.until('b knows the loss', async () => {
-      const { secondaries = [], lost_writes: lost }: ReportedStatus = await b.status();
+      const { secondaries = [], lost_writes: lost }: Partial<AnyStatus> = await b.status();
       const [link] = secondaries;
       if (link?.state !== 'stream') return false;
       seen.add(`${lost?.state}${link.stranded_records_pending ? ', pending' : ''}`);

@@ -1,7 +1,6 @@
 /** Whether the secondary would take over now, with the buttons that change that. */
 import '../dr.css';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
-import { isCoolingDown } from '@holdfast/api/conditions/released';
 import {
   sysReplicationDrAutoFailoverPause,
   sysReplicationDrAutoFailoverResume,
@@ -33,7 +32,7 @@ export function StateBanner({ status }: Props) {
           {explanation(status)}
         </p>
         <div className="form-actions">
-          {mayChange && (paused || isCoolingDown(status)) && <Resume status={status} />}
+          {mayChange && (paused || status.cooldown_until) && <Resume status={status} />}
           {mayChange && !paused && <Pause />}
           {screen === 'login' && <ButtonLink to="/login">Log in</ButtonLink>}
           {rejoin?.state === 'stopped' && (

@@ -4,7 +4,7 @@
  */
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import { clusterAddr } from '@holdfast/server/deploy/description';
 import { DR_STATUS } from '../../../../client/dr-status.ts';
 import { Failure } from '../../../../failure.ts';
@@ -130,7 +130,7 @@ export async function checkReadiness(primary: Cluster, secondary: Cluster): Prom
     (checks ?? [])
       // New key shares are always untested, and on-call does not need them.
       .filter((check) => check.state === state && !(check.name === 'keys' && state === 'warn'))
-      .map(({ reason, remedy }) => `${reason} ${remedy ?? ''}`.trim());
+      .map(({ reason, remedy }) => `${reason} ${remedy}`.trim());
   if (texts('stop').length > 0)
     throw new Pending(`${site.name} cannot take over: ${texts('stop').join(' ')}`);
   for (const text of checks
@@ -151,6 +151,6 @@ async function newActivationToken(primary: Cluster, id: string): Promise<string>
 }
 
 /** Reads the DR status. Undefined without a valid token. */
-function statusOf(cluster: Cluster): Promise<ReportedStatus | undefined> {
-  return cluster.read<ReportedStatus>(DR_STATUS, onCallToken(cluster.run)).catch(allowing(404));
+function statusOf(cluster: Cluster): Promise<AnyStatus | undefined> {
+  return cluster.read<AnyStatus>(DR_STATUS, onCallToken(cluster.run)).catch(allowing(404));
 }

@@ -6,7 +6,6 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
-import type { Reported } from '@holdfast/api/dr-status';
 import type { Description } from '@holdfast/server/deploy/description';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import type { PreparedKeys } from '@holdfast/server/seal/prepared-keys';
@@ -39,7 +38,7 @@ export type Rebuild = {
   /** What the restore has said about the backup. */
   notices?: readonly string[] | undefined;
   /** The settings of automatic failover that the rebuild has turned off. */
-  failover?: Reported<
+  failover?: Partial<
     Pick<
       AutoFailoverStatus,
       'mode' | 'delay' | 'max_loss' | 'ttl' | 'cooldown' | 'stop_reads' | 'lossless_renewals'

@@ -3,7 +3,6 @@
  * `topology`.
  */
 import type { AutoFailoverStatus, WitnessStatus } from '@holdfast/api/auto-failover';
-import type { Reported } from '@holdfast/api/dr-status';
 import { utcOf } from '@holdfast/api/time';
 import type { Secret } from '../../../../client/secret.ts';
 import type { BaseCall, ExitCode } from '../../../../command.ts';
@@ -37,9 +36,9 @@ export async function printAutoFailover(
 }
 
 /** The status rows for automatic failover; none on a cluster that does not use it. */
-export function autoFailoverRows(status: Reported<AutoFailoverStatus> | undefined): Rows {
+export function autoFailoverRows(status: AutoFailoverStatus | undefined): Rows {
   if (status === undefined) return [];
-  const { mode, armed, reason, secondary, delay = 0 } = status;
+  const { mode, armed, reason, secondary, delay } = status;
   const state = armed ? `armed: ${secondary} takes over after ${seconds(delay)}` : `not armed: ${reason}`;
   return [['Automatic Failover', mode === 'off' ? mode : state], ...factRows(status)];
 }
@@ -56,11 +55,11 @@ function settingRows(status: AutoFailoverStatus): Rows {
     ['Write Lease TTL', seconds(status.ttl)],
     ['Cooldown', seconds(status.cooldown)],
     ['Stop Reads', String(status.stop_reads)],
-    ['Lossless Renewals', String(status.lossless_renewals ?? true)],
+    ['Lossless Renewals', String(status.lossless_renewals)],
   ];
 }
 
-function factRows({ witness, last_failover: last, rejoin }: Reported<AutoFailoverStatus>): Rows {
+function factRows({ witness, last_failover: last, rejoin }: AutoFailoverStatus): Rows {
   return [
     ['Witness', witness ? `${witness.type} at ${witness.location}` : 'not configured on this node'],
     ...optionalRow('Witness Link', witness && linkText(witness)),
@@ -68,13 +67,13 @@ function factRows({ witness, last_failover: last, rejoin }: Reported<AutoFailove
     ...optionalRow(
       'Last Automatic Failover',
       last &&
-        `${utcOf(last.time ?? '')}, from ${last.from} to ${last.to} (epoch ${last.epoch}, report ${last.report} on ${last.to})`,
+        `${utcOf(last.time)}, from ${last.from} to ${last.to} (epoch ${last.epoch}, report ${last.report} on ${last.to})`,
     ),
     ...optionalRow('Automatic Rejoin', rejoin && [rejoin.state, rejoin.reason].filter(Boolean).join(': ')),
   ];
 }
 
-function linkText({ state = 'unknown', error, last_contact }: Reported<WitnessStatus>): string {
+function linkText({ state, error, last_contact }: WitnessStatus): string {
   if (state !== 'unreachable') return state;
   return `UNREACHABLE${last_contact ? ` since ${utcOf(last_contact)}` : ''}: ${error}`;
 }

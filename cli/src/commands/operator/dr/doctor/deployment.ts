@@ -8,37 +8,26 @@ import type { Generated } from '@holdfast/api/doctor/files';
 import {
   authorityOf,
   type DeploymentReport,
-  type NodeCheck,
   type NodeReport,
   unknownCheck,
 } from '@holdfast/api/doctor/report';
-import {
-  PASS_NODES_REMEDY,
-  type Problem,
-  type SurveyOptions,
-  surveyDeployment,
-  type Visit,
-  type Visitor,
-} from '@holdfast/api/doctor/survey';
+import { type ExamineOptions, examineNodes, type Visit, type Visitor } from '@holdfast/api/survey/examine';
+import { addressOf, servingSite } from '@holdfast/api/survey/survey';
+import { type Obstacle, obstacle } from '@holdfast/api/survey/token-rule';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
-import { Failure, RequestError } from '../../../../failure.ts';
-import { findWhoServes } from '../known-clusters.ts';
-import { healthOf, maySendToken } from '../other-nodes.ts';
+import { RequestError } from '../../../../failure.ts';
+import { healthOf, isVerified } from '../other-nodes.ts';
 import { toPlain } from '../responses.ts';
+import { readSites } from '../survey.ts';
 
-type Options = Omit<SurveyOptions, 'token'> & { readonly generated: Generated | undefined };
+type Options = Omit<ExamineOptions, 'token'> & { readonly generated: Generated | undefined };
 
 const HEALTH_MS_MAX = 10_000;
 /** A node waits up to 5 s for each of DNS, route and TLS, and 10 s for a backup destination. */
 const REPORT_MS_MAX = 40_000;
-const UNVERIFIED = unknownCheck(
-  'nodes',
-  'The address cannot be verified without TLS, or with -tls-skip-verify, so no token was sent.',
-  `Use TLS and -ca-cert. ${PASS_NODES_REMEDY}`,
-);
 
 /**
  * Runs the doctor on every node. Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server, and
@@ -61,19 +50,16 @@ export async function checkDeployment(
     };
   }
   if (first.report.role === 'none') return undefined;
-  const survey = await surveyDeployment(first, visitorOf(client, options), {
-    ...options,
-    token: client.settings.token,
-  });
-  // No node reports a former primary that has not rejoined. The checks of the nodes explain a failure of this request.
-  const who = await findWhoServes(call, client.with({ followRedirects: false })).catch((error: unknown) => {
-    if (error instanceof RequestError || error instanceof Failure) return undefined;
-    throw error;
-  });
+  const [examination, sites] = await Promise.all([
+    examineNodes(first, visitorOf(client, options), { ...options, token: client.settings.token }),
+    // No node reports a former primary that has not rejoined.
+    readSites(call, client.with({ followRedirects: false })),
+  ]);
+  const primary = servingSite(sites);
   return {
-    report: assessDeployment(survey, who?.clusters, options.generated),
+    report: assessDeployment(examination, sites, options.generated),
     isPrimary: first.report.role === 'primary',
-    serving: who?.serving?.api_address,
+    serving: primary && addressOf(primary),
   };
 }
 
@@ -87,17 +73,13 @@ function visitorOf(client: Client, options: Options): Visitor {
       followRedirects: false,
     });
   return {
-    async health(address) {
-      if (!maySendToken(client, address, options.addresses)) return { problem: UNVERIFIED };
-      return healthOf(at(address, '', HEALTH_MS_MAX), address).catch((error: unknown) => ({
-        problem: problemOf(error),
-      }));
-    },
+    isVerified: (address) => isVerified(client, address, options.addresses),
+    health: (address) => healthOf(at(address, '', HEALTH_MS_MAX), address).catch(obstacleOf),
     report: (address, token) => visit(at(address, token, REPORT_MS_MAX), options),
   };
 }
 
-async function visit(client: Client, { onCallToken }: Options): Promise<Visit | Problem> {
+async function visit(client: Client, { onCallToken }: Options): Promise<Visit | Obstacle> {
   const sent = Date.now();
   try {
     const secret = await client
@@ -107,17 +89,16 @@ async function visit(client: Client, { onCallToken }: Options): Promise<Visit | 
     const report = toPlain<NodeReport>(secret.data);
     return { report, aheadMs: [report.time - Date.now(), report.time - sent] };
   } catch (error) {
-    return { problem: problemOf(error) };
+    return obstacleOf(error);
   }
 }
 
-function problemOf(error: unknown): NodeCheck {
+function obstacleOf(error: unknown): Obstacle {
   if (!(error instanceof RequestError)) throw error;
   if (error instanceof TransportError) {
     const { reason, tls } = error;
     if (tls === undefined || tls === 'plain')
-      return unknownCheck(
-        'nodes',
+      return obstacle(
         `The address does not respond: ${reason}.`,
         'Start the node, or open its API port to this machine.',
       );
@@ -127,26 +108,15 @@ function problemOf(error: unknown): NodeCheck {
       refusal,
       'Install a valid certificate for this name and send SIGHUP, or add its CA to -ca-cert.',
     );
-    return tls === 'expired' ? { ...check, state: 'stop' } : check;
+    return { problem: tls === 'expired' ? { ...check, state: 'stop' } : check };
   }
   const status = error instanceof ApiError ? error.status : undefined;
   const cause =
     error instanceof ApiError ? decodedErrors(error.body)?.join('; ') || `HTTP ${status}` : error.message;
-  if (status === 404 || cause.includes('path disabled in replication'))
-    return unknownCheck(
-      'nodes',
-      'The node runs 0.3.0 or earlier, which cannot report to the doctor.',
-      'Upgrade it.',
-    );
-  if (status === 403)
-    return unknownCheck(
-      'token',
-      'The node refuses the token.',
-      'It must be valid on that cluster, with update and sudo on sys/replication/dr/doctor/*. Check that replication has caught up.',
-    );
-  return unknownCheck(
-    'nodes',
-    `The node gave no report: ${cause}.`,
-    'Run "holdfast status" there, and read its log.',
-  );
+  if (status === 403) {
+    const remedy =
+      'It must be valid on that cluster, with update and sudo on sys/replication/dr/doctor/*. Check that replication has caught up.';
+    return { problem: unknownCheck('token', 'The node refuses the token.', remedy) };
+  }
+  return obstacle(`The node gave no report: ${cause}.`, 'Run "holdfast status" there, and read its log.');
 }

@@ -2,25 +2,23 @@
  * Formats the state of a warm standby, and the findings of its conversion, as text. Its source is the Vault or OpenBao cluster
  * that it follows.
  */
-import type { Reported } from '@holdfast/api/dr-status';
 import { utcOf } from '@holdfast/api/time';
 import type { SourceDetails, SourceFinding, SourceStatus } from '@holdfast/api/warm-standby';
-import { textOf } from '../../../../output/tree.ts';
 import { wrap } from '../../../../output/wrap.ts';
 import { findingLines, section } from '../../raft/snapshot/conversion-report.ts';
 import { optionalRow, optionalTimeRow, type Rows } from '../rows.ts';
 
-export function sourceRows(source: Reported<SourceStatus>): Rows {
+export function sourceRows(source: SourceStatus): Rows {
   const { state, activity, snapshot, keys_needed: keys } = source;
   return [
-    ['State', activity === 'waiting' ? textOf(state) : `${state} (${activity})`],
-    ['Source', [source.cluster_name, source.addresses?.join(', ')].filter(Boolean).join(' at ')],
+    ['State', activity === 'waiting' ? state : `${state} (${activity})`],
+    ['Source', [source.cluster_name, source.addresses.join(', ')].filter(Boolean).join(' at ')],
     ...optionalRow('Source Version', source.version),
     ['Source Serves', source.serves ? 'yes' : 'no: sealed or unreachable'],
     ['Interval', `${source.interval_seconds}s`],
     [
       'Last Snapshot',
-      snapshot ? `${utcOf(textOf(snapshot.requested))}, Raft index ${snapshot.raft_index}` : 'none yet',
+      snapshot ? `${utcOf(snapshot.requested)}, Raft index ${snapshot.raft_index}` : 'none yet',
     ],
     ...optionalRow('Closed Items', source.closed ? String(source.closed) : undefined),
     ...optionalRow('Key Shares', keys && `${keys.progress} of ${keys.threshold} submitted`),
@@ -28,7 +26,7 @@ export function sourceRows(source: Reported<SourceStatus>): Rows {
   ];
 }
 
-export function stateText({ summary, remedy }: Reported<SourceStatus>): string {
+export function stateText({ summary, remedy }: SourceStatus): string {
   return wrap([summary, remedy].filter(Boolean).join(' '));
 }
 

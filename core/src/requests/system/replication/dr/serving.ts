@@ -22,7 +22,7 @@ export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServ
     const self = await context.core.replication.observeOwnCluster();
     if (self?.cluster_id !== context.fields.cluster_id) throw notFound();
     return {
-      data: { state: self.state, epoch: self.epoch },
+      data: { state: self.state, epoch: self.epoch, set_id: context.core.replication.drSetId() ?? '' },
       headers: { 'access-control-allow-origin': '*' },
     };
   },

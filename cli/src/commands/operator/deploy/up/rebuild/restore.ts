@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackupRestored, BackupStatus } from '@holdfast/api/backup';
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { Backup } from '@holdfast/server/deploy/description';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { DR_STATUS } from '../../../../../client/dr-status.ts';
@@ -139,25 +139,18 @@ async function showProgress(primary: Cluster, signal: AbortSignal): Promise<void
  */
 export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<void> {
   const { run, site } = primary;
-  const status = await primary.read<ReportedStatus>(DR_STATUS);
+  const status = await primary.read<AnyStatus>(DR_STATUS);
   const names = run.options.description.sites.map(({ name }) => name);
-  const own = status.secondaries?.filter(({ node_id = '' }) => names.includes(node_id));
+  const own = status.secondaries?.filter(({ node_id }) => names.includes(node_id));
   if (own?.some(({ connection_status }) => connection_status === 'connected')) return;
   if (status.fenced && status.fenced.reported_by !== 'witness')
     throw new Failure(
       2,
       `${site.name} is fenced, because another cluster of its replication set has newer data or still serves: ${status.fenced.reason}`,
     );
-  const {
-    mode = 'off',
-    delay,
-    max_loss,
-    ttl,
-    cooldown,
-    stop_reads,
-    lossless_renewals,
-  } = status.auto_failover ?? {};
-  if (mode !== 'off') {
+  const auto = status.auto_failover?.mode === 'off' ? undefined : status.auto_failover;
+  if (auto) {
+    const { mode, delay, max_loss, ttl, cooldown, stop_reads, lossless_renewals } = auto;
     rebuild.failover = {
       mode,
       ...(status.fenced && { delay, max_loss, ttl, cooldown, stop_reads, lossless_renewals }),
@@ -173,7 +166,7 @@ export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<vo
     );
     await primary.send(`${DR}/primary/disable`, { force: true });
   } else if (status.mode === 'primary' && run.state.activationToken === undefined) {
-    if (mode !== 'off') await primary.send(`${DR}/auto-failover`, { mode: 'off' });
+    if (auto) await primary.send(`${DR}/auto-failover`, { mode: 'off' });
     for (const id of status.known_secondaries ?? [])
       if (names.includes(id)) await primary.send(`${DR}/primary/revoke-secondary`, { id });
   }

@@ -1,6 +1,6 @@
-/** The facts that `collect.ts` gathers about a deployment, from which `summarize.ts` builds the summary. */
+/** What a walk of the deployment has found. The status, the doctor and the Web UI are views of it. */
 import type { BackupRow } from '../backup.ts';
-import type { Reported, ReportedStatus } from '../dr-status.ts';
+import type { AnyStatus } from '../dr-status.ts';
 import type { Cluster, ObservedCluster } from '../failover.ts';
 import { isUp, type NodeHealth } from '../node-health.ts';
 
@@ -13,7 +13,7 @@ export type Site = Cluster & {
   readonly nodes: readonly NodeHealth[];
   /** False if `nodes` may lack some. */
   readonly hasAllNodes: boolean;
-  readonly status?: ReportedStatus | undefined;
+  readonly status?: AnyStatus | undefined;
 };
 
 /** The writes of one stranded set that are not put back yet. `ready` counts those that `put-back -all` applies. */
@@ -41,14 +41,14 @@ export type LostWork = {
 
 /** An absent field could not be read, or was not needed. */
 export type PrimaryFacts = {
-  readonly backups?: readonly Reported<BackupRow>[] | undefined;
+  readonly backups?: readonly BackupRow[] | undefined;
   readonly lost?: LostWork | undefined;
   /** When the caller's token expires, in ms since 1970, if it is the on-call token. */
   readonly tokenExpires?: number | undefined;
   readonly tokenRole?: string | undefined;
 };
 
-export type Facts = PrimaryFacts & {
+export type Survey = PrimaryFacts & {
   readonly now: number;
   /** The address that the operator gave. It may be that of a load balancer. */
   readonly asked: NodeHealth;
@@ -77,9 +77,9 @@ export function addressOf(site: Site): string {
   return (nodesInState(site, 'active')[0] ?? nodesInState(site, 'standby')[0] ?? site).api_address;
 }
 
-/** Returns a site's readiness checks. An earlier release reports no readiness, only host checks. */
+/** Returns a site's readiness checks. */
 export function checksOf({ status }: Pick<Site, 'status'>) {
-  return status?.verdict?.checks ?? status?.checks ?? [];
+  return status?.verdict?.checks ?? [];
 }
 
 /** Whether the loss of the last failover is unknown, because the former primary has not rejoined. */

@@ -1,21 +1,25 @@
-/**
- * Queries the nodes of all sites for the summary of `operator dr status`. The result, `Facts`, is the health and status of each
- * node that responded. Each request has a short deadline, and none is retried.
- */
-import type { ReportedStatus } from '@holdfast/api/dr-status';
+/** Surveys a deployment from this machine, for the status and the doctor. Each request has a short deadline, and none is retried. */
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
-import { collectFacts, isStatusPath, type Read } from '@holdfast/api/summary/collect';
-import type { Facts } from '@holdfast/api/summary/facts';
-import { parseAddress } from '../../../../client/address.ts';
-import type { Client } from '../../../../client/client.ts';
-import { isStatusClosed } from '../../../../client/dr-status.ts';
-import { ApiError, isSealedError, TransportError } from '../../../../client/errors.ts';
-import type { BaseCall } from '../../../../command.ts';
-import { variable } from '../../../../environment.ts';
-import { RequestError } from '../../../../failure.ts';
-import { cachedSites, cacheSites } from '../known-clusters.ts';
-import { anonymousAt, healthOf, maySendToken } from '../other-nodes.ts';
-import { toPlain } from '../responses.ts';
+import type { Site, Survey } from '@holdfast/api/survey/survey';
+import {
+  isStatusPath,
+  type Read,
+  type Sources,
+  surveyDeployment,
+  walkSites,
+} from '@holdfast/api/survey/walk';
+import { parseAddress } from '../../../client/address.ts';
+import type { Client } from '../../../client/client.ts';
+import { DR_STATUS, isStatusClosed } from '../../../client/dr-status.ts';
+import { ApiError, isSealedError, TransportError } from '../../../client/errors.ts';
+import type { BaseCall } from '../../../command.ts';
+import { variable } from '../../../environment.ts';
+import { RequestError } from '../../../failure.ts';
+import { cachedSites, cacheSites } from './known-clusters.ts';
+import { anonymousAt, healthOf, isVerified } from './other-nodes.ts';
+import { toPlain } from './responses.ts';
+import { isBatchToken } from './secret-flag.ts';
 
 const HEALTH_MS_MAX = 2500;
 /** For its topology, a server waits 2 s for the other clusters, and 2 s for their nodes. */
@@ -28,12 +32,25 @@ function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
   return variable(call.host.env, 'CLIENT_TIMEOUT') ? client.settings.transport.timeoutMs : defaultMs;
 }
 
-/** Collects the facts about the whole deployment. `outcome` is the DR status that `given` has read, or the error that it got. */
+/** Surveys the whole deployment. `outcome` is the DR status that `client` has read, or the error that it got. */
 export async function readDeployment(
   call: BaseCall,
-  given: Client,
-  outcome: ReportedStatus | RequestError,
-): Promise<Facts> {
+  client: Client,
+  outcome: AnyStatus | RequestError,
+): Promise<Survey> {
+  const sources = sourcesOf(call, client, outcome);
+  const survey = await surveyDeployment(sources);
+  if (sources.status && sources.status.mode !== 'disabled') cacheSites(call, client, survey.sites);
+  return { ...survey, isExpired: outcome instanceof TransportError && outcome.tls === 'expired' };
+}
+
+/** Surveys only the sites. There are none if the node gives no status. */
+export async function readSites(call: BaseCall, client: Client): Promise<readonly Site[]> {
+  const status = await readerOf(client)<AnyStatus>(DR_STATUS);
+  return status ? (await walkSites(sourcesOf(call, client, status))).sites : [];
+}
+
+function sourcesOf(call: BaseCall, given: Client, outcome: AnyStatus | RequestError): Sources {
   const { transport, token, list, address: own } = given.settings;
   const client = given.forPreflight().with({
     address: list?.current ?? own,
@@ -47,7 +64,7 @@ export async function readDeployment(
       : nodeHealthOf(address);
   const status = outcome instanceof RequestError ? undefined : outcome;
   const hasResponded = status !== undefined || outcome instanceof ApiError;
-  const facts = await collectFacts({
+  return {
     now: Date.now(),
     status,
     isDenied: isStatusClosed(outcome),
@@ -56,23 +73,23 @@ export async function readDeployment(
     read: status !== undefined || isSealedError(outcome) ? readerOf(client) : readNothing,
     known: cachedSites(call, client),
     network: {
-      hasBatchToken: /^(?:hv)?b\./.test(token),
+      token,
+      hasBatchToken: isBatchToken(token),
+      isVerified: (address) => isVerified(client, address),
       health,
-      at: (address, withToken) =>
+      at: (address, token) =>
         isWeb(address)
           ? readerOf(
               client.with({
                 address: parseAddress(address),
-                token: withToken && maySendToken(client, address) ? token : '',
+                token,
                 headers: [],
                 followRedirects: false,
               }),
             )
           : readNothing,
     },
-  });
-  if (status !== undefined && status.mode !== 'disabled') cacheSites(call, client, facts.sites);
-  return { ...facts, isExpired: outcome instanceof TransportError && outcome.tls === 'expired' };
+  };
 }
 
 function readerOf(client: Client): Read {

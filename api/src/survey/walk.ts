@@ -1,47 +1,45 @@
 /**
- * Collects the facts for the status summary: the state of each site (cluster) and its nodes, starting from the node that the
- * operator asked. The requests of one round run in parallel, and a failed one only leaves its facts unknown.
- *
- * Invariant: as in the doctor, the token leaves the node that was asked only if every cluster accepts it, for an address that a
- * replication link has confirmed, and after that address has shown the expected cluster ID. `Network.at` verifies TLS.
+ * Walks a deployment from the node that the operator asked, and finds the state of each site (cluster) and its nodes. The requests
+ * of one round run in parallel, and a failed one only leaves its facts unknown. `tokenFor` decides which other site gets the token.
  */
 import type { BackupStatus } from '../backup.ts';
-import type { Reported, ReportedStatus } from '../dr-status.ts';
+import type { AnyStatus } from '../dr-status.ts';
 import type { Cluster, ObservedCluster, Readiness, WhoServes } from '../failover.ts';
 import type { Topology, TopologyCluster } from '../history.ts';
-import { apiAddressesOf, isUp, type NodeHealth } from '../node-health.ts';
+import { apiAddressesOf, isUp, type NodeHealth, nodeHealthOf } from '../node-health.ts';
 import { onCallRoleOf } from '../operator-policies.ts';
-import { observedClusterOf } from '../who-serves.ts';
+import { isOtherSet, observedClusterOf, withSighting } from '../who-serves.ts';
 import {
   addressOf,
   awaitsStrandedCount,
   checksOf,
-  type Facts,
   hasStrandedWrites,
   type LostWork,
   type PrimaryFacts,
   type Site,
+  type Survey,
   servingSite,
-} from './facts.ts';
+} from './survey.ts';
+import { tokenFor } from './token-rule.ts';
 
 /** The `data` of a GET below /v1/. Undefined after a refusal, or without a timely response. */
-export type Read = <T>(
-  path: string,
-  query?: Readonly<Record<string, string>>,
-) => Promise<Reported<T> | undefined>;
+export type Read = <T>(path: string, query?: Readonly<Record<string, string>>) => Promise<T | undefined>;
 
+/** How a client reaches the other nodes. A browser has none. */
 export type Network = {
+  readonly token: string;
   readonly hasBatchToken: boolean;
+  isVerified(address: string): boolean;
   health(address: string): Promise<NodeHealth>;
-  at(address: string, withToken: boolean): Read;
+  at(address: string, token: string): Read;
 };
 
 export type KnownSite = Cluster & { readonly nodes?: readonly string[] };
 
-/** The inputs of `collectFacts`: the health and DR status of the node that was asked, and the means to read more. */
-export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
+/** The inputs of `surveyDeployment`: the health and DR status of the node that was asked, and the means to read more. */
+export type Sources = Pick<Survey, 'now' | 'isDenied'> & {
   readonly asked: Promise<NodeHealth>;
-  readonly status: ReportedStatus | undefined;
+  readonly status: AnyStatus | undefined;
   /** Reads from the node that was queried. */
   readonly read: Read;
   /** Sites known from earlier runs, used when that node names no cluster. */
@@ -52,7 +50,7 @@ export type Sources = Pick<Facts, 'now' | 'isDenied'> & {
 };
 
 /** A site that some source has named, before it is queried. */
-type SiteCandidate = KnownSite & Reported<ObservedCluster>;
+type SiteCandidate = KnownSite & Pick<ObservedCluster, 'state'> & Partial<ObservedCluster>;
 type Token = { type: string; orphan: boolean; policies: readonly string[]; expire_time: string | null };
 
 const DR = 'sys/replication/dr';
@@ -66,8 +64,16 @@ const STATE_OF_ROLE = {
   disabled: 'left',
 } as const;
 
-export async function collectFacts(sources: Sources): Promise<Facts> {
-  const { now, isDenied, status, read, network } = sources;
+/** Returns the sites, and what only the primary knows: its backups, the lost writes and the expiry of the on-call token. */
+export async function surveyDeployment(sources: Sources): Promise<Survey> {
+  const { now, isDenied, network } = sources;
+  const { asked, sites, readPrimary } = await walkSites(sources);
+  return { now, asked, isDenied, readsOtherSites: network !== undefined, sites, ...(await readPrimary()) };
+}
+
+/** Returns the sites. `readPrimary` continues with audited reads on the one that serves. */
+export async function walkSites(sources: Sources) {
+  const { status, read, network } = sources;
   const logsIn = status?.mode === 'disabled' || status?.role === 'primary';
   // The status command spends no use of a token. A batch token has no use limit.
   const mayHaveUseLimit = network?.hasBatchToken === false;
@@ -80,39 +86,33 @@ export async function collectFacts(sources: Sources): Promise<Facts> {
     status?.mode === 'disabled' ? read<Readiness>(`${DR}/verdict`) : undefined,
   ]);
   const isPortable = network?.hasBatchToken === true && (!logsIn || token?.orphan === true);
-  const readerOf = (site: Site) =>
-    site.isAsked ? read : network?.at(addressOf(site), isPortable && isConfirmed(site, status));
+  const readerOf = async (site: Site) =>
+    site.isAsked ? read : network && remoteReader(site, network, status, isPortable);
 
   const visit = async (candidate: SiteCandidate): Promise<Site> => {
     const listed = topology?.find(
       (one) => one.api_address === candidate.api_address && one.cluster_name === candidate.cluster_name,
     );
     const site = await siteOf(candidate, listed, asked, sources);
-    if (site.isAsked) return withStatus(site, verdict ? { ...status, verdict } : status);
-    const reader = site.nodes.some(isUp) && site.state !== 'left' && !status?.source && readerOf(site);
+    if (site.isAsked) return withStatus(site, status && verdict ? { ...status, verdict } : status);
+    const reader =
+      site.nodes.some(isUp) && site.state !== 'left' && !status?.source && (await readerOf(site));
     if (!reader) return site;
-    const [theirs, clusters] = await Promise.all([
-      reader<ReportedStatus>(`${DR}/status`),
-      readTopology(reader),
-    ]);
+    const [theirs, clusters] = await Promise.all([reader<AnyStatus>(`${DR}/status`), readTopology(reader)]);
     // Only a cluster itself lists the nodes that have been down for long.
-    const nodes = healthIn(clusters?.find(({ this_cluster }) => this_cluster));
+    const nodes = clusters?.find(({ this_cluster }) => this_cluster)?.health ?? [];
     const isLonger = nodes.length > site.nodes.length;
     return withStatus(isLonger ? { ...site, nodes, hasAllNodes: true } : site, theirs);
   };
   const sites = await Promise.all(siteCandidates(who, asked, sources).map(visit));
-  const primary = servingSite(sites);
-  // The topology has the nodes' health only for a token without a use limit.
-  const mayRead = !mayHaveUseLimit || topology?.some(({ health }) => health !== undefined);
-  const reader = mayRead ? primary?.status && readerOf(primary) : undefined;
-  return {
-    now,
-    asked,
-    isDenied,
-    readsOtherSites: network !== undefined,
-    sites,
-    ...(primary && reader && (await primaryFacts(primary, reader, token))),
+  const readPrimary = async (): Promise<PrimaryFacts> => {
+    const primary = servingSite(sites);
+    // The topology has the nodes' health only for a token without a use limit.
+    const mayRead = !mayHaveUseLimit || topology?.some(({ health }) => health !== undefined);
+    const reader = mayRead && primary?.status && (await readerOf(primary));
+    return primary && reader ? primaryFacts(primary, reader, token) : {};
   };
+  return { asked, sites, readPrimary };
 }
 
 /** Whether `path` is one of the DR status endpoints. These are not audited, and only a hardened listener asks for a token. */
@@ -129,7 +129,7 @@ export async function readLostWork(read: Read): Promise<LostWork | undefined> {
     sets: {
       id: string;
       cause: string;
-      kept_by: string;
+      kept_by?: string;
       complete: boolean;
       unapplied_revocations?: string[] | null;
     }[];
@@ -140,7 +140,7 @@ export async function readLostWork(read: Read): Promise<LostWork | undefined> {
   const listed = await read<Sets>(`${DR}/put-back`);
   if (listed?.sets === undefined) return undefined;
   const compared = listed.sets.slice(0, SETS_MAX).map(async (set) => {
-    const { id = '', cause, kept_by: keeper = '', unapplied_revocations: unapplied } = set;
+    const { id, cause, kept_by: keeper = '', unapplied_revocations: unapplied } = set;
     const { writes } = (await read<Writes>(`${DR}/put-back/${id}`)) ?? {};
     if (writes === undefined) return [];
     const open = writes.filter(({ state }) => state !== 'same' && state !== 'done');
@@ -160,7 +160,7 @@ export async function readLostWork(read: Read): Promise<LostWork | undefined> {
   const hasAllSets = sets.length > 0 && !lacksSets;
   if (listed.sets.some((set) => set.unapplied_revocations === undefined)) {
     // A primary of 0.5.0 or earlier. After a restore, the rows that need an ID are the items that it was meant to bring back.
-    type Revived = { complete: boolean; credentials: { needs_id: boolean; changed_since: boolean }[] };
+    type Revived = { complete: boolean; credentials: { needs_id?: boolean; changed_since: boolean }[] };
     const { complete = false, credentials = [] } = (await read<Revived>(`${DR}/revived`)) ?? {};
     const hasFailover = listed.sets.some(({ cause }) => cause !== 'restore');
     const revived = credentials.filter((one) => hasFailover || !(one.needs_id ?? one.changed_since)).length;
@@ -178,28 +178,29 @@ async function readTopology(read: Read) {
   return (await read<Topology>(`${DR}/topology`, { health: 'true' }))?.clusters;
 }
 
-function healthIn(cluster: Reported<TopologyCluster> | undefined): readonly NodeHealth[] {
-  return (cluster?.health ?? []).map((node) => ({ api_address: '', state: 'down', ...node }));
-}
-
 function siteCandidates(
-  who: Reported<WhoServes> | undefined,
+  who: WhoServes | undefined,
   asked: NodeHealth,
   sources: Sources,
 ): readonly SiteCandidate[] {
-  const { status, known = [] } = sources;
-  const blank = { cluster_name: '', cluster_id: '', api_address: asked.api_address };
+  const { status, sightings, known = [] } = sources;
+  const blank = {
+    cluster_name: '',
+    cluster_id: '',
+    api_address: asked.api_address,
+    state: 'unreachable',
+  } as const;
   const self = { cluster_name: status?.cluster_name ?? '', this_cluster: true };
-  const named: readonly Reported<ObservedCluster>[] | undefined = who?.clusters?.length
+  const named: readonly Partial<ObservedCluster>[] | undefined = who?.clusters.length
     ? who.clusters
     : status && [self, ...(status.peers ?? [])];
   if (named !== undefined)
     return named.map((seen) => ({
-      ...blank,
-      ...seen,
+      ...withSighting({ ...blank, ...seen }, sightings),
       nodes: known.find(({ cluster_id }) => cluster_id === seen.cluster_id)?.nodes ?? [],
     }));
   const candidates = known.map((site) => ({
+    ...blank,
     ...site,
     this_cluster:
       site.cluster_id === asked.cluster_id ||
@@ -211,17 +212,17 @@ function siteCandidates(
 
 async function siteOf(
   candidate: SiteCandidate,
-  listed: Reported<TopologyCluster> | undefined,
+  listed: TopologyCluster | undefined,
   asked: NodeHealth,
-  { network, sightings, status }: Sources,
+  { network, status }: Sources,
 ): Promise<Site> {
   const { cluster_name, cluster_id, api_address, this_cluster: isAsked = false } = candidate;
-  const probed = healthIn(listed);
+  const probed = listed?.health ?? [];
   const derived =
-    listed?.nodes &&
+    listed &&
     apiAddressesOf(
       api_address,
-      listed.nodes.map(({ address = '' }) => address),
+      listed.nodes.map(({ address }) => address),
     );
   const all = probed.length > 0 ? probed.map((node) => node.api_address) : (derived ?? candidate.nodes ?? []);
   // The operator can often reach a site that the other site cannot, and the reverse.
@@ -240,15 +241,17 @@ async function siteOf(
     .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
   const hasAllNodes = all.length > 0 && nodes.length === all.length;
   const representative = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
-  const seenServing = sightings?.find((seen) => seen.cluster_id === cluster_id && seen.serves);
-  const reportedState = seenServing ? 'serving' : (listed?.state ?? candidate.state ?? 'unreachable');
+  const hasLeft =
+    candidate.state === 'left' || (!isAsked && isOtherSet(representative?.set_id, status?.cluster_id));
+  // The topology also counts a DR secondary that only the replication link reaches.
+  const reportedState = candidate.serves ? candidate.state : (listed?.state ?? candidate.state);
   return {
     cluster_name,
     cluster_id,
     api_address,
     isAsked,
-    state: stateOf(nodes, representative, reportedState, isAsked),
-    epoch: representative?.epoch ?? seenServing?.epoch ?? candidate.epoch ?? 0,
+    state: hasLeft ? 'left' : stateOf(nodes, representative, reportedState, isAsked),
+    epoch: representative?.epoch ?? candidate.epoch ?? 0,
     nodes,
     hasAllNodes,
   };
@@ -267,7 +270,7 @@ function stateOf(
   return nodes.some(({ state }) => state === 'sealed') ? 'sealed' : 'unreachable';
 }
 
-function withStatus(site: Site, status: ReportedStatus | undefined): Site {
+function withStatus(site: Site, status: AnyStatus | undefined): Site {
   if (status === undefined) return site;
   const { state, epoch } = observedClusterOf(site, { data: status });
   // The address leads to another cluster.
@@ -275,23 +278,30 @@ function withStatus(site: Site, status: ReportedStatus | undefined): Site {
   return { ...site, status, state: site.isAsked && state === 'left' ? 'serving' : state, epoch: epoch ?? 0 };
 }
 
-/**
- * Whether a replication link has confirmed the site's address, so that a token may be sent there. A revoked secondary and a
- * replaced primary are no longer trusted with a token.
- */
-function isConfirmed(site: Site, status: ReportedStatus | undefined): boolean {
+/** Returns a reader for another site, which sends the token if that may go there. */
+async function remoteReader(
+  site: Site,
+  network: Network,
+  status: AnyStatus | undefined,
+  isPortable: boolean,
+): Promise<Read> {
   const address = addressOf(site);
-  const enrolled = status?.secondaries?.filter(({ node_id = '' }) =>
-    status.known_secondaries?.includes(node_id),
-  );
+  // A revoked secondary and a replaced primary are no longer trusted with a token.
+  const enrolled = status?.secondaries?.filter(({ node_id }) => status.known_secondaries?.includes(node_id));
   const links = site.state === 'serving' ? status?.primaries : site.state === 'standby' ? enrolled : [];
-  return (
-    (links ?? []).some(({ api_address }) => api_address === address) &&
-    site.nodes.some((node) => node.api_address === address && node.cluster_id === site.cluster_id)
+  const token = await tokenFor(
+    {
+      isConfirmed: (links ?? []).some(({ api_address }) => api_address === address),
+      isVerified: network.isVerified(address),
+      clusterIds: [site.cluster_id],
+      health: async () => site.nodes.find((node) => node.api_address === address) ?? nodeHealthOf(address),
+    },
+    { own: network.token, isPortable },
   );
+  return network.at(address, typeof token === 'string' ? token : '');
 }
 
-async function primaryFacts(site: Site, read: Read, own: Reported<Token> | undefined): Promise<PrimaryFacts> {
+async function primaryFacts(site: Site, read: Read, own: Token | undefined): Promise<PrimaryFacts> {
   const backupChecks = checksOf(site).filter(({ name }) => name === 'backup');
   // The backup status reads each destination, so it is asked only for what the checks do not say.
   const backupsPass = backupChecks.length > 0 && backupChecks.every(({ state }) => state === 'go');

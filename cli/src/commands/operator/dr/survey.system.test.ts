@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { NODE_FAULTS } from '@holdfast/api/node-health';
-import { cachePath, writeCache } from '../../../../cache-folder.ts';
-import { run } from '../../../../run.ts';
-import { type FakeServer, fakeServer } from '../../../../testing/fake-server.ts';
-import { pretendedHost } from '../../../../testing/pretended-host.ts';
+import { cachePath, writeCache } from '../../../cache-folder.ts';
+import { run } from '../../../run.ts';
+import { type FakeServer, fakeServer } from '../../../testing/fake-server.ts';
+import { pretendedHost } from '../../../testing/pretended-host.ts';
 
 const DR = 'GET /v1/sys/replication/dr';
 const HEALTH = 'GET /v1/sys/health?faults=true';
 const json = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
 
-/** The secondary `b` has no link to `a`, which serves. Like release 0.3.0, it reports no health of nodes. */
+/** The secondary `b` has no link to `a`, which serves. It reports no health of nodes. */
 function cutOff(a: FakeServer, b: FakeServer, { linked = a.address, id = 'a' } = {}): void {
   const clusters = [
     { cluster_name: 'b', cluster_id: 'b', api_address: b.address, state: 'standby', this_cluster: true },
@@ -96,7 +96,10 @@ test('a node or load balancer without a status keeps its exit code, and gets a n
   server.answer(`${DR}/status`, json({ errors: ['Vault is sealed'] }, 503));
   for (const [health, step] of [
     [json({ sealed: true }, 503), /unseal this server first.*operator unseal -address=/s],
-    [json({ sealed: true, storage_problem: 'no quorum' }, 503), /^(?!.*unseal).*Start the missing voters/s],
+    [
+      json({ sealed: true, storage_problem: 'no quorum', storage_problem_code: 'no-quorum' }, 503),
+      /^(?!.*unseal).*Start the missing voters/s,
+    ],
     [json({ sealed: true, seal_state: 'waiting' }, 503), /^(?!.*operator unseal).*Repair its key service/s],
     [{ status: 503, body: '<html>' }, /-address of another.*^Runbook: +\/ui\/manual\/\S+ on any node/ms],
   ] as const) {
