@@ -281,10 +281,7 @@ function waitForEnd(): {
   storageFailed(reason: string): void;
   onReload(reloadHandler: () => Promise<void>): void;
 } {
-  let end: (reason: End) => void = () => undefined;
-  const ended = new Promise<End>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = Promise.withResolvers<End>();
   let asked = false;
   let started = false;
   const stop = (): void => {

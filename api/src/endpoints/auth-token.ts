@@ -2,6 +2,7 @@
 import { declare, type Field } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 
 const TOKEN_IN_BODY = {
   type: 'string',
@@ -306,17 +307,11 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
   },
   operations: {
     read: { summary: 'Show a role.', access: 'token' },
-    update: {
-      summary: 'Create or change a role.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Create or change a role.', access: 'token', ...FORWARDED_WRITE },
     delete: {
       summary: 'Delete a role. Its tokens stay valid but cannot be renewed.',
       access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
+      ...FORWARDED_WRITE,
     },
   },
 });

@@ -1,5 +1,6 @@
 /** Entities, their aliases on auth methods, and groups. */
 import { declare, type Field } from '../endpoint.ts';
+import { SERVED_EVERYWHERE } from './placements.ts';
 
 const ENTITY_FIELDS = {
   metadata: { type: 'kvpairs', description: 'Metadata of the entity, also available to policy templates.' },
@@ -382,12 +383,7 @@ export const identityLookupEntity = declare({
   description: 'Takes one of id, name, alias_id, or alias_name together with alias_mount_accessor.',
   fields: LOOKUP_FIELDS,
   operations: {
-    update: {
-      summary: 'Find an entity.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Find an entity.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -398,11 +394,6 @@ export const identityLookupGroup = declare({
   description: 'Takes one of id, name, alias_id, or alias_name together with alias_mount_accessor.',
   fields: LOOKUP_FIELDS,
   operations: {
-    update: {
-      summary: 'Find a group.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Find a group.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });

@@ -1,5 +1,6 @@
 /** Audit devices, audit hashes and audited request headers. */
 import { declare, type Field } from '../endpoint.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 
 const PATH = {
   type: 'string',
@@ -62,18 +63,8 @@ Options of the type "syslog":
     },
   },
   operations: {
-    update: {
-      summary: 'Enable an audit device.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Disable an audit device.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Enable an audit device.', access: 'sudo', ...FORWARDED_WRITE },
+    delete: { summary: 'Disable an audit device.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 
@@ -115,17 +106,7 @@ export const sysConfigAuditingRequestHeader = declare({
   },
   operations: {
     read: { summary: 'Show an audited request header.', access: 'sudo' },
-    update: {
-      summary: 'Add an audited request header.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Remove an audited request header.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Add an audited request header.', access: 'sudo', ...FORWARDED_WRITE },
+    delete: { summary: 'Remove an audited request header.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });

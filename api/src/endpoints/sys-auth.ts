@@ -1,5 +1,6 @@
 /** sys/auth: enabling, listing and tuning auth methods. */
 import { declare, type Field } from '../endpoint.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 import { MOUNT_FIELDS, TUNE_FIELDS } from './sys-mounts.ts';
 
 const AUTH_PATH = {
@@ -32,18 +33,8 @@ Disabling revokes every token that came from the method and deletes all its data
   fields: { path: AUTH_PATH, ...MOUNT_FIELDS },
   operations: {
     read: { summary: 'Show an auth method.', access: 'sudo', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Enable an auth method.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Disable an auth method and revoke its tokens.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Enable an auth method.', access: 'sudo', ...FORWARDED_WRITE },
+    delete: { summary: 'Disable an auth method and revoke its tokens.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 
@@ -56,11 +47,6 @@ export const sysAuthTune = declare({
   fields: { path: AUTH_PATH, ...TUNE_FIELDS },
   operations: {
     read: { summary: 'Show the settings of an auth method.', access: 'sudo', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Change the settings of an auth method.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Change the settings of an auth method.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });

@@ -1,5 +1,6 @@
 /** sys/capabilities: the capabilities of a token on given paths. */
 import { declare, type Field } from '../endpoint.ts';
+import { SERVED_LOCALLY } from './placements.ts';
 
 const PATHS = {
   paths: { type: 'list', description: 'Paths to check.' },
@@ -25,12 +26,7 @@ export const sysCapabilities = declare({
     ...PATHS,
   },
   operations: {
-    update: {
-      summary: 'Show the capabilities of a token.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Show the capabilities of a token.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -52,12 +48,7 @@ export const sysCapabilitiesSelf = declare({
     ...PATHS,
   },
   operations: {
-    update: {
-      summary: 'Show the capabilities of the calling token.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Show the capabilities of the calling token.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -75,8 +66,7 @@ export const sysCapabilitiesAccessor = declare({
     update: {
       summary: 'Show the capabilities of a token by its accessor.',
       access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
+      ...SERVED_LOCALLY,
     },
   },
 });

@@ -1,5 +1,6 @@
 /** Settings of the HTTP interface that are kept in the storage. */
 import { declare } from '../endpoint.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 
 export const sysConfigCors = declare({
   backend: 'sys',
@@ -13,18 +14,8 @@ allows all.`,
   },
   operations: {
     read: { summary: 'Show the rules of cross-origin requests.', access: 'sudo' },
-    update: {
-      summary: 'Allow cross-origin requests.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Refuse cross-origin requests.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Allow cross-origin requests.', access: 'sudo', ...FORWARDED_WRITE },
+    delete: { summary: 'Refuse cross-origin requests.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 

@@ -6,6 +6,7 @@ import { declare } from '../endpoint.ts';
 import { awsAuthRole } from './aws-auth.ts';
 import { mfaEnforcement, mfaTotpMethods } from './identity-mfa.ts';
 import { OIDC_CLIENT_FIELDS } from './identity-oidc-provider.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 
 const MOUNT = {
   mount: {
@@ -139,12 +140,7 @@ export const sysImportMfaMethod = declare({
   description: 'Creates or replaces the method.',
   fields: { ...ID, ...mfaTotpMethods.fields },
   operations: {
-    update: {
-      summary: 'Store an MFA method.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Store an MFA method.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 
@@ -164,12 +160,7 @@ export const sysImportMfaSecret = declare({
     ...{ period, algorithm, digits, skew },
   },
   operations: {
-    update: {
-      summary: 'Store an MFA secret.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Store an MFA secret.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 
@@ -183,12 +174,7 @@ export const sysImportMfaEnforcement = declare({
     'Creates or changes the enforcement. It may name mounts, groups and entities that are not here yet.',
   fields: { ...mfaEnforcement.fields, ...ID, name: MEMBER.name },
   operations: {
-    update: {
-      summary: 'Store a login enforcement.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Store a login enforcement.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 
@@ -340,12 +326,7 @@ export const sysImportRevocationList = declare({
     serials: { type: 'list', description: 'The revoked serial numbers, in decimal.' },
   },
   operations: {
-    update: {
-      summary: 'Store a revocation list.',
-      access: 'sudo',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Store a revocation list.', access: 'sudo', ...FORWARDED_WRITE },
   },
 });
 

@@ -1,5 +1,6 @@
 /** sys/leases: looking up, renewing and revoking leases. Includes the paths from before Vault 0.8. */
 import { declare, type Field } from '../endpoint.ts';
+import { SERVED_LOCALLY } from './placements.ts';
 
 const LEASE_ID = {
   type: 'string',
@@ -85,12 +86,7 @@ export const sysLeasesLookup = declare({
   description: 'Shows the times of a lease. LIST shows the first segments of all lease IDs.',
   fields: { lease_id: LEASE_ID },
   operations: {
-    update: {
-      summary: 'Show a lease.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Show a lease.', access: 'token', ...SERVED_LOCALLY },
     list: { summary: 'List the first segments of lease IDs.', access: 'sudo' },
   },
 });

@@ -1,5 +1,6 @@
 /** Secrets engines and where they are mounted. */
 import { declare, type Field } from '../endpoint.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 
 /** The fields that create a mount, for secrets engines and auth methods alike. */
 export const MOUNT_FIELDS = {
@@ -114,18 +115,8 @@ Unmounting revokes all leases of the mount and deletes all its data.`,
   fields: { path: MOUNT_PATH, ...MOUNT_FIELDS },
   operations: {
     read: { summary: 'Show a mounted secrets engine.', access: 'token', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Mount a secrets engine.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Unmount a secrets engine and delete its data.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Mount a secrets engine.', access: 'token', ...FORWARDED_WRITE },
+    delete: { summary: 'Unmount a secrets engine and delete its data.', access: 'token', ...FORWARDED_WRITE },
   },
 });
 
@@ -139,11 +130,6 @@ export const sysMountTune = declare({
   fields: { path: MOUNT_PATH, ...TUNE_FIELDS },
   operations: {
     read: { summary: 'Show the settings of a mount.', access: 'token', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Change the settings of a mount.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Change the settings of a mount.', access: 'token', ...FORWARDED_WRITE },
   },
 });

@@ -2,6 +2,7 @@
 
 import { declare, type Field } from '../endpoint.ts';
 import { POLICY_SEMANTICS } from '../policy-semantics.ts';
+import { FORWARDED_WRITE, SERVED_LOCALLY } from './placements.ts';
 
 const NAME = {
   type: 'string',
@@ -65,23 +66,13 @@ A changed policy applies immediately to every token that has it. The policies "r
   fields: { name: NAME, policy: POLICY, ...SETTINGS },
   operations: {
     read: { summary: 'Read an ACL policy.', access: 'token', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Write an ACL policy.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Write an ACL policy.', access: 'token', ...FORWARDED_WRITE },
     patch: {
       summary: 'Change some fields of an ACL policy.',
       access: 'token',
       onPerformanceSecondary: 'forward',
     },
-    delete: {
-      summary: 'Delete an ACL policy.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    delete: { summary: 'Delete an ACL policy.', access: 'token', ...FORWARDED_WRITE },
   },
 });
 
@@ -112,12 +103,7 @@ and whether it is "constrained" by parameters or wrapping TTLs. Rules with ident
     semantics: { ...SEMANTICS, description: 'Whose rules for lists apply.' },
   },
   operations: {
-    update: {
-      summary: 'Check an ACL policy against a path.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Check an ACL policy against a path.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -148,18 +134,8 @@ export const sysPolicyName = declare({
   },
   operations: {
     read: { summary: 'Read an ACL policy.', access: 'token', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Write an ACL policy.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Delete an ACL policy.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Write an ACL policy.', access: 'token', ...FORWARDED_WRITE },
+    delete: { summary: 'Delete an ACL policy.', access: 'token', ...FORWARDED_WRITE },
   },
 });
 
@@ -203,18 +179,8 @@ Passwords use the characters of all rules; each rule can require a minimum numbe
   },
   operations: {
     read: { summary: 'Read a password policy.', access: 'token', onStandbyNode: 'serve' },
-    update: {
-      summary: 'Write a password policy.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Delete a password policy.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Write a password policy.', access: 'token', ...FORWARDED_WRITE },
+    delete: { summary: 'Delete a password policy.', access: 'token', ...FORWARDED_WRITE },
   },
 });
 

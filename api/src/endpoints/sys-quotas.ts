@@ -1,5 +1,6 @@
 /** sys/quotas: rate limit quotas and lease count quotas. */
 import { declare, type Field } from '../endpoint.ts';
+import { FORWARDED_WRITE } from './placements.ts';
 
 const NAME = {
   type: 'string',
@@ -54,12 +55,7 @@ omitted field takes its default: no path is exempt then.`,
   },
   operations: {
     read: { summary: 'Show the rate limit configuration.', access: 'token' },
-    update: {
-      summary: 'Set the rate limit configuration.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Set the rate limit configuration.', access: 'token', ...FORWARDED_WRITE },
   },
 });
 
@@ -105,12 +101,7 @@ limits of one namespace only the most specific applies. Each server counts separ
   operations: {
     read: { summary: 'Show a rate limit.', access: 'token' },
     update: { summary: 'Set a rate limit.', access: 'token', status: 204, onPerformanceSecondary: 'forward' },
-    delete: {
-      summary: 'Delete a rate limit.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    delete: { summary: 'Delete a rate limit.', access: 'token', ...FORWARDED_WRITE },
   },
 });
 
@@ -140,17 +131,7 @@ Each cluster of a performance replication set counts its own leases.`,
   },
   operations: {
     read: { summary: 'Show a lease count quota.', access: 'token' },
-    update: {
-      summary: 'Set a lease count quota.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
-    delete: {
-      summary: 'Delete a lease count quota.',
-      access: 'token',
-      status: 204,
-      onPerformanceSecondary: 'forward',
-    },
+    update: { summary: 'Set a lease count quota.', access: 'token', ...FORWARDED_WRITE },
+    delete: { summary: 'Delete a lease count quota.', access: 'token', ...FORWARDED_WRITE },
   },
 });

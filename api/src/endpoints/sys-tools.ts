@@ -1,5 +1,6 @@
 /** Random bytes and hashes. */
 import { declare, type Field } from '../endpoint.ts';
+import { SERVED_LOCALLY } from './placements.ts';
 
 export const RANDOM_FIELDS = {
   bytes: { type: 'int', default: 32, description: 'How many bytes, at most 131072.' },
@@ -22,12 +23,7 @@ export const sysToolsRandom = declare({
   description: 'Returns unpredictable bytes from the system.',
   fields: { ...RANDOM_FIELDS, source: { type: 'string', default: 'platform', description: RANDOM_SOURCE } },
   operations: {
-    update: {
-      summary: 'Generate random bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Generate random bytes.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -42,12 +38,7 @@ export const sysToolsRandomBytes = declare({
     source: { type: 'string', in: 'path', description: `A number of bytes, or ${RANDOM_SOURCE}` },
   },
   operations: {
-    update: {
-      summary: 'Generate random bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Generate random bytes.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -63,12 +54,7 @@ export const sysToolsRandomSourceBytes = declare({
     urlbytes: { type: 'string', in: 'path', sameAs: 'bytes', description: 'How many bytes.' },
   },
   operations: {
-    update: {
-      summary: 'Generate random bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Generate random bytes.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -113,12 +99,7 @@ export const sysToolsHash = declare({
   description: 'Hashes the given bytes with a cryptographic hash function.',
   fields: { ...HASH_FIELDS, algorithm: HASH_ALGORITHM, urlalgorithm: URL_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Hash bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Hash bytes.', access: 'token', ...SERVED_LOCALLY },
   },
 });
 
@@ -134,11 +115,6 @@ export const sysToolsHashAlgorithm = declare({
     algorithm: { type: 'string', description: 'Ignored: the path takes precedence.' },
   },
   operations: {
-    update: {
-      summary: 'Hash bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'local',
-    },
+    update: { summary: 'Hash bytes.', access: 'token', ...SERVED_LOCALLY },
   },
 });

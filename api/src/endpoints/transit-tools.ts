@@ -1,5 +1,6 @@
 /** Random bytes and hashes, as the transit engine offers them beside `sys/tools`. */
 import { declare } from '../endpoint.ts';
+import { SERVED_EVERYWHERE } from './placements.ts';
 import {
   HASH_ALGORITHM,
   HASH_ALGORITHMS,
@@ -19,12 +20,7 @@ export const transitRandom = declare({
     source: { type: 'string', default: 'platform', description: RANDOM_SOURCE },
   },
   operations: {
-    update: {
-      summary: 'Generate random bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Generate random bytes.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -38,12 +34,7 @@ export const transitRandomBytes = declare({
     source: { type: 'string', in: 'path', description: `A number of bytes, or ${RANDOM_SOURCE}` },
   },
   operations: {
-    update: {
-      summary: 'Generate random bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Generate random bytes.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -58,12 +49,7 @@ export const transitRandomSourceBytes = declare({
     urlbytes: { type: 'string', in: 'path', sameAs: 'bytes', description: 'How many bytes.' },
   },
   operations: {
-    update: {
-      summary: 'Generate random bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Generate random bytes.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -74,12 +60,7 @@ export const transitHash = declare({
   description: 'Returns the cryptographic hash of the given bytes.',
   fields: { ...HASH_FIELDS, algorithm: HASH_ALGORITHM, urlalgorithm: URL_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Hash bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Hash bytes.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -94,11 +75,6 @@ export const transitHashAlgorithm = declare({
     algorithm: { type: 'string', description: 'Ignored: the path takes precedence.' },
   },
   operations: {
-    update: {
-      summary: 'Hash bytes.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Hash bytes.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });

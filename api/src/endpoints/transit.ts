@@ -1,5 +1,6 @@
 /** The transit secrets engine: cryptographic operations. */
 import { declare, type Field } from '../endpoint.ts';
+import { SERVED_EVERYWHERE } from './placements.ts';
 import { HASHES, URL_ALGORITHM } from './sys-tools.ts';
 import { TRANSIT_KEY_NAME, TRANSIT_KEY_TYPES } from './transit-keys.ts';
 
@@ -93,12 +94,7 @@ on this path.`,
     },
   },
   operations: {
-    update: {
-      summary: 'Encrypt data.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Encrypt data.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -119,12 +115,7 @@ export const transitDecrypt = declare({
     recovered_key: RECOVERED_KEY,
   },
   operations: {
-    update: {
-      summary: 'Decrypt data.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Decrypt data.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -152,12 +143,7 @@ export const transitRewrap = declare({
     recovered_key: RECOVERED_KEY,
   },
   operations: {
-    update: {
-      summary: 'Rewrap data.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Rewrap data.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -182,12 +168,7 @@ export const transitDatakey = declare({
     padding_scheme: padding('the ciphertext'),
   },
   operations: {
-    update: {
-      summary: 'Generate a data key.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Generate a data key.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -215,12 +196,7 @@ export const transitHmac = declare({
   description: 'Generates an HMAC. Every key type includes an HMAC key.',
   fields: { ...HMAC, urlalgorithm: URL_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Generate an HMAC.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Generate an HMAC.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -231,12 +207,7 @@ export const transitHmacAlgorithm = declare({
   description: 'Generates an HMAC. The path names the hash.',
   fields: { ...HMAC, urlalgorithm: PATH_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Generate an HMAC with the hash in the path.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Generate an HMAC with the hash in the path.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -289,12 +260,7 @@ export const transitSign = declare({
   description: 'The signature names the version of the key.',
   fields: { ...SIGN, urlalgorithm: URL_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Sign data.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Sign data.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -305,12 +271,7 @@ export const transitSignAlgorithm = declare({
   description: 'The signature names the version of the key. The path names the hash.',
   fields: { ...SIGN, urlalgorithm: PATH_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Sign data with the hash in the path.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Sign data with the hash in the path.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -331,12 +292,7 @@ export const transitVerify = declare({
   description: 'Checks that it matches the data, this key and the given options.',
   fields: { ...VERIFY, urlalgorithm: URL_ALGORITHM },
   operations: {
-    update: {
-      summary: 'Verify a signature or an HMAC.',
-      access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
-    },
+    update: { summary: 'Verify a signature or an HMAC.', access: 'token', ...SERVED_EVERYWHERE },
   },
 });
 
@@ -350,8 +306,7 @@ export const transitVerifyAlgorithm = declare({
     update: {
       summary: 'Verify a signature or an HMAC with the hash in the path.',
       access: 'token',
-      onStandbyNode: 'serve',
-      onPerformanceSecondary: 'serve',
+      ...SERVED_EVERYWHERE,
     },
   },
 });

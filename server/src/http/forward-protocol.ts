@@ -4,6 +4,7 @@
  */
 
 import { isObject } from '@holdfast/api/values';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { HTTP_HEAD_BYTES_MAX } from '@holdfast/core/base/limits';
 import type { HandedOver } from '@holdfast/core/model/logical/request';
 import type { ListenerConfig, RequestLimits } from '../config/listener-stanza.ts';
@@ -123,7 +124,7 @@ export function writeOrigin({ method, ingress, rules }: Origin): string {
 
 /** Parses the origin header. Returns undefined if it is missing or malformed. */
 export function readOrigin(text: string | undefined): Origin | undefined {
-  const value = parse(text);
+  const value = tryParseJson(text ?? '');
   const { chroot, origin: written } = isObject(value) && 'chroot' in value ? value : { origin: value };
   if (!isOriginJson(written) || (chroot !== undefined && typeof chroot !== 'string')) return undefined;
   return {
@@ -182,15 +183,6 @@ const CHECKS = Object.entries(KINDS);
 
 function areTexts(value: unknown): boolean {
   return Array.isArray(value) && value.every((one) => typeof one === 'string');
-}
-
-function parse(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? '');
-  } catch {
-    // JSON.parse reports invalid JSON only by throwing.
-    return undefined;
-  }
 }
 
 function isOriginJson(value: unknown): value is OriginJson {

@@ -32,7 +32,7 @@ export function recordClose(path: string): Promise<void> {
   return rm(join(path, RUNS_FILE), { force: true }).catch(() => undefined);
 }
 
-async function tablesOf(path: string): Promise<Manifest['tables']> {
+export async function tablesOf(path: string): Promise<Manifest['tables']> {
   return readManifest(await readFile(join(path, await manifestName(path)))).tables;
 }
 

@@ -11,9 +11,10 @@ import { join } from 'node:path';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Key } from '@holdfast/core/storage/engine/engine';
 import { compareKeys } from '@holdfast/core/storage/engine/key-order';
+import { tablesOf } from './level-check.ts';
 import { manifestName } from './level-checkpoint.ts';
 import { LAST_KEY, syncPath } from './level-files.ts';
-import { type Manifest, readManifest, withoutCompactionKeys } from './level-manifest.ts';
+import { withoutCompactionKeys } from './level-manifest.ts';
 
 export type Erasable = {
   readonly path: string;
@@ -40,16 +41,16 @@ export async function eraseDeleted(database: Erasable): Promise<void> {
   const { path } = database;
   const flush = () => database.compactRange('', '');
   await flush();
-  let suspects = [...(await tablesIn(path))];
+  let suspects = [...(await tablesOf(path))];
   for (let pass = 1; suspects.length > 0; pass++) {
     if (pass > PASSES_MAX) throw new Fault(`the compaction of ${path} has left tables with deleted data`);
     await database.reopen(suspects.map(([, { first }]) => first));
     await flush();
-    const before = await tablesIn(path);
+    const before = await tablesOf(path);
     const cuts = [...before.values()].map(({ first }) => first).sort(compareKeys);
     for (let at = 0; at < cuts.length; at += TABLES_PER_SLICE)
       await compactDown(database, cuts[at] ?? '', cuts[at + TABLES_PER_SLICE] ?? LAST_KEY);
-    const after = await tablesIn(path);
+    const after = await tablesOf(path);
     suspects = (pass === 1 ? [...before] : suspects).filter(([number]) => after.has(number));
   }
   await flush();
@@ -62,7 +63,7 @@ export async function eraseDeleted(database: Erasable): Promise<void> {
  */
 async function compactDown(database: Erasable, from: Key, to: Key): Promise<void> {
   for (let reached = -1; ;) {
-    const levels = [...(await tablesIn(database.path)).values()]
+    const levels = [...(await tablesOf(database.path)).values()]
       .filter(({ first, last }) => compareKeys(first, to) <= 0 && compareKeys(last, from) >= 0)
       .map(({ level }) => level);
     const lowest = Math.max(1, ...levels);
@@ -79,8 +80,4 @@ async function eraseKeysFromMetadata(path: string): Promise<void> {
   await writeFile(draft, withoutCompactionKeys(await readFile(manifest)), { mode: 0o600, flush: true });
   await rename(draft, manifest);
   await syncPath(path);
-}
-
-async function tablesIn(path: string): Promise<Manifest['tables']> {
-  return readManifest(await readFile(join(path, await manifestName(path)))).tables;
 }

@@ -3,6 +3,8 @@
  * which proves that no other commit came in between.
  */
 import { randomBytes } from 'node:crypto';
+import { objectOf } from '@holdfast/api/values';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { Fault } from '@holdfast/core/base/refusal';
 
 /** The format of the whole database: it holds either rows or the commit log of a Raft cluster. */
@@ -80,11 +82,7 @@ export function revertedMessage(current: WriterRow, found: WriterRow): string {
 }
 
 function fieldsOf(row: Uint8Array): Readonly<Record<string, unknown>> {
-  try {
-    return JSON.parse(Buffer.from(row).toString()) ?? {};
-  } catch {
-    return {};
-  }
+  return objectOf(tryParseJson(Buffer.from(row).toString()));
 }
 
 function isCount(value: unknown): value is number {
