@@ -2,7 +2,6 @@
  * Builds a `Vault`: all components of one server node, wired over one ledger (its storage and WAL). An `edge` dependency is an
  * interface to I/O that the server supplies. This file holds no state and decides nothing: the life cycle is in `node/node.ts`.
  */
-
 import { createLockout } from '../backends/auth/lockout/lockout.ts';
 import { Backups } from '../backup/backups.ts';
 import type { BackupDeps, BackupEdge } from '../backup/deps.ts';
@@ -18,7 +17,9 @@ import { createAuditBroker } from '../model/audit/devices.ts';
 import { CAUSES, Fitness } from '../model/ha/fitness.ts';
 import type { Route } from '../model/logical/context.ts';
 import { pathHelp } from '../model/logical/path-help.ts';
+import { createDefaultMounts } from '../model/mounts/builtin.ts';
 import { StartChecks } from '../model/mounts/start-checks.ts';
+import { createDefaultPolicies } from '../model/policy/policies.ts';
 import { createRootToken } from '../model/tokens/create.ts';
 import { PluginBinaries } from '../replication/operations/readiness/plugin-binaries.ts';
 import { createReplication } from '../replication/replication.ts';
@@ -40,9 +41,11 @@ import { initRoute } from '../requests/system/init.ts';
 import { leaderRoute } from '../requests/system/leader.ts';
 import { pluginsInUse } from '../requests/system/plugins/usage.ts';
 import { sealStatusRoute } from '../requests/system/seal-status.ts';
+import { recordVersion } from '../requests/system/version-history.ts';
 import { createBarrier } from '../storage/barrier/aes-gcm-barrier.ts';
 import type { ReadTx } from '../storage/barrier/store.ts';
 import { createCeremonies } from '../storage/seal/ceremonies/token-ceremonies.ts';
+import type { SealHooks } from '../storage/seal/control.ts';
 import { QuorumSubmissions } from '../storage/seal/key-proofs.ts';
 import { readMarker } from '../storage/seal/restore-marker.ts';
 import { Seal } from '../storage/seal/seal.ts';
@@ -54,7 +57,6 @@ import { leadershipOf, singleNodeMode } from './ha-mode.ts';
 import { Node } from './node.ts';
 import { PendingRestore } from './pending-restore.ts';
 import { performanceHooks } from './performance-hooks.ts';
-import { sealHooks } from './seal-hooks.ts';
 import { SelfTests } from './self-tests.ts';
 import { standInState } from './state.ts';
 
@@ -378,5 +380,31 @@ export async function createVault(deps: VaultDeps): Promise<NodeVault> {
     uiHeaders: () => node.serving()?.edge.headers()?.ui,
     reopen: (rootKey) => node.reopen(rootKey),
     close: () => node.close(),
+  };
+}
+
+/**
+ * The seal's callbacks: the data written at init, and how the seal drives the node. The core and the node are built after the seal,
+ * so `parts` is called only when a hook runs.
+ */
+function sealHooks(
+  parts: () => { readonly core: Core; readonly node: Node },
+  keyProofs: QuorumSubmissions,
+): SealHooks {
+  return {
+    async prepare(tx) {
+      await createDefaultMounts(tx, parts().core.env);
+      await createDefaultPolicies(tx);
+      await recordVersion(tx, parts().core);
+    },
+    createRootToken: (tx, prepared) => createRootToken(tx, tokenDeps(parts().core), prepared),
+    initializing: (work) => parts().node.initialize(work),
+    unsealed: () => parts().node.unsealed(),
+    sealing: (next) => parts().node.sealing(next),
+    sealed: () => parts().node.sealed(),
+    isRunning: () => parts().node.isRunning(),
+    isReopening: () => parts().node.isReopening(),
+    writeAccess: () => parts().node.writeAccess(),
+    proved: (nonce) => keyProofs.note({ nonce, time: parts().core.env.clock.now() }),
   };
 }

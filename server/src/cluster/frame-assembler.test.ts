@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PIECE_BYTES_MAX } from '@holdfast/core/storage/ledger/copy/by-files';
 import { FrameAssembler } from './frame-assembler.ts';
-import { FramePool } from './frame-pool.ts';
+import { FramePool } from './frame-socket.ts';
 
 test('frames are the same wherever the stream is cut, and end at a length over the bound', () => {
   const stream = Uint8Array.of(0, 0, 0, 2, 7, 8, 0, 0, 0, 0, 0, 0, 0, 1, 9, 0, 0, 1, 0, 5);

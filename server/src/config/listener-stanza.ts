@@ -1,4 +1,5 @@
 /** Parses the `listener` stanzas, which say where clients connect and under which rules. */
+import { readFileSync } from 'node:fs';
 import { BlockList } from 'node:net';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
@@ -11,7 +12,6 @@ import {
   TOKEN_TEXT_BYTES_MAX,
 } from '@holdfast/core/base/limits';
 import { isNamespaceName } from '@holdfast/core/model/namespaces/names';
-import { accountId } from './accounts.ts';
 import {
   API_PORT,
   hostPortText,
@@ -456,4 +456,20 @@ function rejectOthers(reader: BlockReader): void {
   ]) {
     reader.ignored(name, 'use sys/config/cors to configure CORS');
   }
+}
+
+const FILES = { user: '/etc/passwd', group: '/etc/group' } as const;
+
+/** Resolves a user or group name to its ID. A numeric ID is returned as it is. Undefined if there is no such account. */
+function accountId(kind: keyof typeof FILES, name: string): number | undefined {
+  if (/^\d+$/.test(name)) return Number(name);
+  let lines: readonly string[];
+  try {
+    lines = readFileSync(FILES[kind], 'utf8').split('\n');
+  } catch {
+    return undefined;
+  }
+  // Both files begin with name, password, id.
+  const fields = lines.map((line) => line.split(':')).find(([known]) => known === name);
+  return fields?.[2] !== undefined && /^\d+$/.test(fields[2]) ? Number(fields[2]) : undefined;
 }

@@ -3,7 +3,6 @@
  * as a warning (`ignored`), in one shared note (`needless`), as an error if its value restricts something (`unobeyed`), or as an
  * error that always stops the start (`refused`).
  */
-
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
 import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settings';
@@ -19,7 +18,6 @@ import type { Findings, Positioned } from './findings.ts';
 import { type HookConfig, readHooks } from './hook-stanza.ts';
 import { readInitialize } from './initialize-stanza.ts';
 import { type ListenerConfig, readListener } from './listener-stanza.ts';
-import { readLockouts } from './lockout-stanza.ts';
 import type { References } from './references.ts';
 import { type RegistrationStanza, readRegistration } from './registration-stanza.ts';
 import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
@@ -333,4 +331,36 @@ function longer(
 ): Positioned<number> | undefined {
   if (a === undefined || b === undefined) return b ?? a;
   return b.value >= a.value ? b : a;
+}
+
+/** The labels that Vault accepts. */
+const TYPES: readonly string[] = ['all', 'approle', 'userpass', 'ldap'];
+
+/** The `user_lockout` stanzas: when users are locked out after wrong passwords, by type of auth method. */
+function readLockouts(reader: BlockReader, findings: Findings): LockoutStanzas | undefined {
+  const stanzas: Record<string, LockoutStanzas[string]> = {};
+  for (const block of reader.blocks('user_lockout', 1)) {
+    const type = (block.labels[0] ?? '').toLowerCase();
+    if (!TYPES.includes(type)) {
+      const known = TYPES.join(', ');
+      findings.problem(
+        block.place,
+        `"user_lockout" is for one of ${known}, not for "${type}"${didYouMean(type, TYPES)}`,
+      );
+      continue;
+    }
+    const inner = new BlockReader(reader.file, block.body, ` in user_lockout "${type}"`, findings);
+    const threshold = inner.int('lockout_threshold', 0)?.value;
+    const durationMs = inner.duration('lockout_duration')?.value;
+    const counterResetMs = inner.duration('lockout_counter_reset')?.value;
+    const disabled = inner.bool('disable_lockout')?.value;
+    inner.finish();
+    stanzas[type] = {
+      ...(threshold !== undefined && { threshold }),
+      ...(durationMs !== undefined && { durationMs }),
+      ...(counterResetMs !== undefined && { counterResetMs }),
+      ...(disabled !== undefined && { disabled }),
+    };
+  }
+  return Object.keys(stanzas).length === 0 ? undefined : stanzas;
 }

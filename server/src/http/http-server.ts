@@ -3,6 +3,7 @@
  * listener.
  */
 import {
+  _connectionListener as attachParser,
   createServer as createHttp,
   type IncomingMessage,
   type Server,
@@ -24,9 +25,15 @@ import { trackConnections } from './connections.ts';
 import { isHandshake, mergeRepeatedHeaders } from './events/handshake.ts';
 import type { Ingress } from './forward-protocol.ts';
 import type { Front } from './front.ts';
-import { canParseAgain, parseWithoutUpgrade, stopAtUpgrade } from './ignored-upgrade.ts';
 import { destroyAfter, LINGER_SILENCE_MS_MAX, lingerAfterEarlyResponse } from './linger.ts';
-import { continueWithList, type HttpSocket, restoreMethod, socketOf } from './list-method.ts';
+import {
+  afterResponse,
+  continueWithList,
+  type HttpSocket,
+  releaseParser,
+  restoreMethod,
+  socketOf,
+} from './list-method.ts';
 import { headBytes } from './messages.ts';
 import { unwrapProxied } from './proxied-connections.ts';
 import type { LoadedTls } from './tls.ts';
@@ -347,3 +354,57 @@ function takeTurns(
 
 /** The most that Node reads at once, and so buffers of a waiting body. */
 const READ_BYTES = 64 * 1024;
+
+// Handles requests whose `Upgrade` header is ignored, such as the h2c that Java's client offers with each. Node would serve them,
+// but its parser then drops pipelined bytes and reports no error in the next request, not even for LIST. So a new parser reads them
+// without the header.
+
+declare module 'node:http' {
+  /** Gives a socket its parser. A `connection` event would also count it as new. Node exports this without a type. */
+  export function _connectionListener(this: Server, socket: Socket): void;
+}
+
+/** Node's parser calls `onIncoming` after the headers of each request, and the result tells it how to go on. */
+type Parser = { onIncoming(request: { readonly upgrade: boolean }, keepAlive: boolean): number };
+
+/** The result with which llhttp reads no body, and leaves the remaining bytes to the `upgrade` event. */
+const STOP_AFTER_HEADERS = 2;
+
+/**
+ * Makes the socket's new parser stop after the headers of an upgrade. It would otherwise consume the body, which
+ * `parseWithoutUpgrade` must put back as it was sent.
+ */
+function stopAtUpgrade(socket: Socket): void {
+  const { parser } = socket as Socket & { readonly parser: Parser };
+  const { onIncoming } = parser;
+  parser.onIncoming = (request, keepAlive) => {
+    const result = onIncoming(request, keepAlive);
+    return request.upgrade ? STOP_AFTER_HEADERS : result;
+  };
+}
+
+/** Whether the request can be rebuilt. Node drops the headers beyond its limit, and one of them may give the length of the body. */
+function canParseAgain({ rawHeaders }: IncomingMessage): boolean {
+  return rawHeaders.length < 2 * HTTP_HEADERS_MAX;
+}
+
+/**
+ * Puts the request back on its socket without the `Upgrade` header, and attaches a new parser. To be called from the server's
+ * `upgrade` event. `early` is what the client has sent after the request headers.
+ */
+function parseWithoutUpgrade(server: Server, request: IncomingMessage, early: Buffer): void {
+  const { method, url, httpVersion, rawHeaders, socket } = request;
+  let head = `${method} ${url} HTTP/${httpVersion}\r\n`;
+  for (let at = 0; at < rawHeaders.length; at += 2)
+    if (rawHeaders[at]?.toLowerCase() !== 'upgrade') head += `${rawHeaders[at]}:${rawHeaders[at + 1]}\r\n`;
+  socket.unshift(Buffer.concat([Buffer.from(`${head}\r\n`, 'latin1'), early]));
+  const cut = (): void => void socket.destroy();
+  socket.on('error', cut).on('timeout', cut);
+  afterResponse(socket, () => {
+    if (socket.destroyed) return;
+    releaseParser(socket.off('error', cut).off('timeout', cut));
+    attachParser.call(server, socket);
+    stopAtUpgrade(socket);
+    socket.resume();
+  });
+}

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { testEnv } from '@holdfast/core/base/testing/env';
 import { createMetrics, type Measurement, OVERFLOWS } from './metrics.ts';
 import { metricsSummary } from './metrics-json.ts';
+import { reportRuntime } from './open-metrics.ts';
 import { prometheusText } from './prometheus-text.ts';
-import { reportRuntime } from './runtime-metrics.ts';
 import { CHOSEN_LENGTH_MAX, CHOSEN_SERIES_MAX, METRICS_SERIES_MAX } from './series-budget.ts';
 
 test('counters, gauges and summaries read as Prometheus text', () => {

@@ -1,17 +1,16 @@
 /** Auth methods that `login` knows by type. */
-
 import { pastedText } from '@holdfast/api/text';
 import type { Client } from '../../client/client.ts';
 import type { Secret } from '../../client/secret.ts';
 import type { BaseCall } from '../../command.ts';
 import { variable } from '../../environment.ts';
 import { RequestError } from '../../failure.ts';
+import { askHidden } from '../../input/hidden.ts';
 import { awsMethod } from './aws.ts';
 import { jwtMethod, kubernetesMethod } from './jwt.ts';
 import { oidcMethod } from './oidc.ts';
 import { logIn, valueOrPrompt } from './send-login.ts';
 import { tokenMethod } from './token.ts';
-import { userpassMethod } from './userpass.ts';
 
 export type LoginRequest = {
   readonly call: BaseCall;
@@ -108,6 +107,46 @@ Configuration:
       'GitHub Personal Access Token',
     );
     return logIn(client, `auth/${mount}/login`, { token: pastedText(token) });
+  },
+};
+
+/** Logging in with a name and a password. */
+const userpassMethod: LoginMethod = {
+  help: `
+Usage: {program} login -method=userpass [CONFIG K=V...]
+
+  Logs in with a username and password. Prompts for the password if it is
+  omitted.
+
+      $ {program} login -method=userpass username=sally
+      Password (will be hidden):
+
+Configuration:
+
+  password=<string>
+      The password. Arguments are saved in the shell history, so prefer the
+      prompt, "password=-" or "password=@file".
+
+  username=<string>
+      The username.
+`,
+  async login({ call, client, config, mount }) {
+    const username = config.get('username') ?? '';
+    if (username === '') throw new RequestError("'username' must be specified");
+    let password = config.get('password') ?? '';
+    if (password === '') {
+      if (call.nonInteractive)
+        throw new RequestError("'password' must be specified and refusing to pull from stdin");
+      password = await askHidden(call.host, {
+        text: 'Password (will be hidden): ',
+        to: 'stderr',
+        what: 'a password',
+        instead: 'If you want to pipe the value, give "password=-" as the argument to read from stdin.',
+      });
+    }
+    const secret = await client.write(`auth/${mount}/login/${username}`, { password });
+    if (secret === undefined) throw new RequestError('empty response from credential provider');
+    return secret;
   },
 };
 

@@ -10,6 +10,8 @@ import { paceOf } from '../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../base/refusal.ts';
 import { createScope } from '../../base/scope.ts';
 import { goDuration, rfc3339 } from '../../base/time.ts';
+import type { AuditBroker, AuditRecord, AuditSink } from '../../model/audit/broker.ts';
+import { KEY as HEADERS_KEY } from '../../model/audit/headers.ts';
 import type { Request } from '../../model/logical/request.ts';
 import { lookupToken, lookupTokenById } from '../../model/tokens/lookup.ts';
 import { revokeTree } from '../../model/tokens/revoke.ts';
@@ -28,7 +30,6 @@ import {
 } from '../deps.ts';
 import { stampOf } from '../moment.ts';
 import { mustServe, type Scratch, withScratch } from '../scratch.ts';
-import { DrillAudit } from './audit.ts';
 import { type Check, runChecks } from './checks.ts';
 
 export type DrillOptions = {
@@ -39,6 +40,61 @@ export type DrillOptions = {
   readonly holdMs: number;
   readonly from: Request;
 };
+
+/**
+ * The audit log of a drill. Its copy serves real secrets, so its entries go to the cluster's own devices, and a request fails if
+ * none of them logs it. The devices are read from the DR secondary, so no request to the copy can add or disable one.
+ */
+class DrillAudit implements AuditSink {
+  readonly #deps: BackupDeps;
+  readonly #drillId: string;
+  /** Undefined before `start`, while the copy serves only the drill's own smoke test. */
+  #broker: AuditBroker | undefined;
+
+  constructor(deps: BackupDeps, drillId: string) {
+    this.#deps = deps;
+    this.#drillId = drillId;
+  }
+
+  /** Opens the devices. Call it before the first client request. */
+  start(): Promise<void> {
+    this.#broker = this.#deps.createAudit();
+    return this.#broker.start();
+  }
+
+  /** Closes the devices. Later requests are refused. */
+  async stop(): Promise<void> {
+    await this.#broker?.stop();
+  }
+
+  async reload(): Promise<void> {
+    await this.#broker?.reload();
+  }
+
+  async request(record: AuditRecord): Promise<void> {
+    // A DR secondary does not watch the audit settings. Reporting a change of any of their keys makes the broker reload them all.
+    this.#broker?.changed([HEADERS_KEY]);
+    await this.#broker?.request(this.#marked(record));
+  }
+
+  async response(record: AuditRecord): Promise<void> {
+    await this.#broker?.response(this.#marked(record));
+  }
+
+  async refusal(record: AuditRecord, hasRequestLine: boolean): Promise<void> {
+    if (!hasRequestLine) this.#broker?.changed([HEADERS_KEY]);
+    await this.#broker?.refusal(this.#marked(record), hasRequestLine);
+  }
+
+  /** Writes an entry to this node's local audit record, through the cluster's own broker. */
+  localRecord(record: AuditRecord, what?: string): Promise<void> {
+    return this.#deps.audit.localRecord(this.#marked(record), what);
+  }
+
+  #marked(record: AuditRecord): AuditRecord {
+    return { ...record, drillId: this.#drillId };
+  }
+}
 
 export class Drill {
   readonly id: string;

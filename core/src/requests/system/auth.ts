@@ -1,6 +1,5 @@
 /** sys/auth and sys/auth/<path>: auth methods. */
-
-import { sysAuth, sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
+import { sysAuth, sysAuthMount, sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
 import { badRequest } from '../../base/refusal.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
@@ -15,7 +14,8 @@ import { mountDeps } from '../kernel/mounts/deps.ts';
 import { changingMount } from './mount-change.ts';
 import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
-import { subjectInTable } from './mount-subject.ts';
+import { subjectAt, subjectInTable } from './mount-subject.ts';
+import { tune, tuning } from './mounts/tune.ts';
 import { mountInput } from './mounts.ts';
 
 type Call = SystemContext<typeof sysAuthMount>;
@@ -54,4 +54,18 @@ export const authMountRoute = withSubject(
     delete: serial(remove),
   }),
   subjectInTable('auth'),
+);
+
+type TuneCall = SystemContext<typeof sysAuthTune>;
+
+async function readTuning({ tx, core, fields }: TuneCall): Promise<Response> {
+  return tuning(tx, core, `auth/${mountPath(fields.path)}`);
+}
+
+const changeTuning = changingMount((call: TuneCall) => tune(call, `auth/${mountPath(call.fields.path)}`));
+
+/** sys/auth/<path>/tune: settings of an auth method. */
+export const authTuneRoute = withSubject(
+  systemRoute(sysAuthTune, { read: readTuning, update: changeTuning }),
+  ({ tx, fields }: TuneCall) => subjectAt(tx, `auth/${mountPath(fields.path)}`),
 );

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { signer, testIssuer } from '../../backends/auth/jose/testing/issuer.ts';
-import { jwtRoutes } from '../../backends/auth/jwt/routes.ts';
+import { jwtRoutes } from '../../backends/auth/jwt/backend.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import type { HttpReply, OutboundRequest } from '../../base/outside.ts';

@@ -16,7 +16,7 @@ import { testCertificates } from '../testing/certificates.ts';
 import { type Edge, exchange, OK, openEdge, RawClient } from '../testing/edge.ts';
 import { EVENT, Publisher, subscriberAt } from '../testing/events.ts';
 import { clusterMaterial, type Lead, openNode } from '../testing/nodes.ts';
-import { encodeEvent } from './encodings.ts';
+import { encodeEvent } from './streams.ts';
 
 const PATH = '/v1/sys/events/subscribe/kv*';
 const UPGRADE = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13'];

@@ -2,12 +2,10 @@
  * Runs one import from the source (a Vault or OpenBao server) into the target (this cluster), from the checks to the report. A
  * section is the items of one kind. A hold keeps back items whose restrictions were not imported, and a guard prevents a lockout.
  */
-
 import type { Client } from '../../../client/client.ts';
 import type { BaseCall, ExitCode } from '../../../command.ts';
 import { Failure, hinting, orFail, RequestError } from '../../../failure.ts';
-import { mapOf, textOf } from '../../../output/tree.ts';
-import { guardsOf } from './guards.ts';
+import { mapOf, type TreeMap, textOf } from '../../../output/tree.ts';
 import {
   Holds,
   holdDescendantsForMfa,
@@ -18,13 +16,24 @@ import {
 } from './holds.ts';
 import { importMounts } from './mounts.ts';
 import { importNamespaces, originOf, requireRawIfUsedBefore, runBelow } from './namespaces.ts';
+import { type Operators, operatorsGuard, operatorsOf } from './operators.ts';
+import { OwnAccess } from './own-access.ts';
 import { identity } from './parts/identity.ts';
 import { policies } from './parts/policies.ts';
 import { quotas, reportCredentials, reportUnsupported, settingsOf } from './parts/system.ts';
 import { storageOf } from './raw-storage.ts';
 import { type Refused, reconcile, retryRefused } from './reconcile.ts';
 import { Report } from './report.ts';
-import { type ImportContext, isExcluded, type Options, type Run, type Sections } from './section.ts';
+import { requestsGuard } from './requests-guard.ts';
+import {
+  type Guard,
+  type ImportContext,
+  isExcluded,
+  type Options,
+  type Run,
+  type Sections,
+  type Servers,
+} from './section.ts';
 import { ItemFailure, Server } from './server.ts';
 
 /** Only Holdfast serves this path. */
@@ -164,4 +173,32 @@ async function check(
     );
   }
   return textOf(journal.get('setup'));
+}
+
+/**
+ * Chooses the guards for `operator import`. A guard checks each change, and refuses one that would lock the operators out of the
+ * target cluster. Generated deployments and self-initialized clusters have no root token, so nobody could repair a lockout there.
+ * Other clusters get no guards, so an import into them sends no extra requests. Returns the guards for a run. `operators` describes
+ * the policies and logins of a generated deployment's administrators and on-call operators. `setup` is how the target says that it
+ * was set up: `generated` by `operator deploy`, and '' after a plain initialization.
+ */
+async function guardsOf(
+  run: Servers,
+  setup: string,
+): Promise<{ readonly guards: readonly Guard[]; readonly operators: Operators | undefined }> {
+  if (setup === '') return { guards: [], operators: undefined };
+  const { source, target } = run;
+  const mounts = mapOf(await target.read('sys/auth'));
+  const theirs = [...(await source.visible('sys/auth')).values()].map((row) => mapOf(row).get('accessor'));
+  const enabledHere: TreeMap = new Map(
+    [...mounts].filter(([path, row]) => path !== 'token/' && !theirs.includes(mapOf(row).get('accessor'))),
+  );
+  const operators =
+    setup === 'generated' && target.namespace === '' ? await operatorsOf(run, enabledHere) : undefined;
+  const guards = [
+    operators && operatorsGuard(operators),
+    await OwnAccess.of(run, mounts, enabledHere),
+  ].filter((guard) => guard !== undefined);
+  const logins = guards.flatMap((guard) => guard.logins);
+  return { operators, guards: guards.length === 0 ? [] : [...guards, requestsGuard(run, logins)] };
 }

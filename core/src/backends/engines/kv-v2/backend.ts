@@ -1,9 +1,8 @@
 import type { Route } from '../../../model/logical/context.ts';
 import { kvV2ConfigRoute } from './config.ts';
 import { kvV2DataRoute } from './data.ts';
-import { kvV2DetailedMetadataRoute } from './detailed-metadata.ts';
 import { kvV2InvalidPathRoute } from './invalid-path.ts';
-import { kvV2MetadataRoute } from './metadata.ts';
+import { kvV2DetailedMetadataRoute, kvV2MetadataRoute } from './metadata.ts';
 import { kvV2SubkeysRoute } from './subkeys.ts';
 import { kvV2VersionRoutes } from './versions.ts';
 

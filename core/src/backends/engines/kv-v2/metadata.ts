@@ -1,9 +1,8 @@
 /** <mount>/metadata/<path>: settings and history of a secret, and LIST. */
-
-import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
+import { kvV2DetailedMetadata, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { asMigrated, displayTime } from '../../../base/as-migrated.ts';
 import { paceOf } from '../../../base/pace.ts';
-import { badRequest, notFound } from '../../../base/refusal.ts';
+import { badRequest, notFound, permissionDenied } from '../../../base/refusal.ts';
 import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
@@ -12,6 +11,7 @@ import { laterFields } from '../../../model/logical/later-fields.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import { scanAccess } from '../../../model/logical/scan-access.ts';
 import { listPrefix, pageOf, refuseFolder } from '../document.ts';
 import { scanSecrets } from '../scan.ts';
 import { checkMetadataVersion } from './check-and-set.ts';
@@ -221,3 +221,32 @@ export const kvV2MetadataRoute = route(
   { read, list, update, patch, delete: remove },
   async (call) => (await loadHistory(call, call.fields.path)) !== undefined,
 );
+
+async function listDetailed(call: Context<typeof kvV2DetailedMetadata>): Promise<Response> {
+  const { mount, request } = call;
+  if (isScan(request)) {
+    return scanSecrets(call, {
+      areas: areasOf(mount),
+      isDetailed: true,
+      async inspect(view, path) {
+        const history = await loadHistory({ view, mount }, path);
+        return history && historyJson({ ...call, view }, history);
+      },
+    });
+  }
+  const folder = listPrefix(call.fields.path);
+  const { showsItem } = scanAccess(call);
+  const isShown = (name: string) => showsItem(`${mount.path}metadata/${folder}${name}`);
+  if (!isShown('')) throw permissionDenied();
+  const keys = await listSecrets(call, call.fields.path, pageOf(call.fields));
+  if (keys.length === 0) throw notFound();
+  const details: Record<string, Json> = Object.create(null);
+  for (const key of keys) {
+    const history = key.endsWith('/') || !isShown(key) ? undefined : await loadHistory(call, folder + key);
+    details[key] = history === undefined ? {} : await historyJson(call, history);
+  }
+  return { data: { keys, key_info: details } };
+}
+
+/** <mount>/detailed-metadata/<path>: LIST with the metadata of each secret. A denial of `metadata/` applies here too. */
+export const kvV2DetailedMetadataRoute = route(kvV2DetailedMetadata, { list: listDetailed });

@@ -6,14 +6,22 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import type { EventSource } from '../../../model/logical/mount-events.ts';
-import { asLastStored } from '../../../model/logical/recovery.ts';
+import {
+  asLastStored,
+  type RecoverKey,
+  type Recovery,
+  recoverableDocuments,
+} from '../../../model/logical/recovery.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
+import { parseJsonEntry, putJson } from '../../../storage/barrier/json-entry.ts';
 import { LDAP_EVENTS } from '../../accounts/events.ts';
 import { isRotation } from '../../accounts/password.ts';
+import { ACCOUNT_RECOVERY, accountHolders } from '../../accounts/recovery.ts';
 import { dynamicUserRows, staticRoleRows } from '../../accounts/storage-keys.ts';
 import { upkeepJob } from '../../accounts/upkeep.ts';
+import { getConnection } from '../../directory/connection.ts';
 import { rootDuty } from '../../directory/rotation.ts';
 import { connectionRows } from '../../directory/storage-keys.ts';
 import { configRoutes } from './config.ts';
@@ -28,7 +36,6 @@ import { endLoan, type LoanLease, lendingRoutes, timesOfLoan } from './library/l
 import { SETS, setRoute } from './library/sets.ts';
 import { MANAGED } from './managed.ts';
 import { librarySetPutBack, staticRolePutBack } from './put-back.ts';
-import { ldapRecovery, recoverAccount } from './recovery.ts';
 import { staticCredRoutes } from './static/creds.ts';
 import { STATIC_ROLES, staticDuty } from './static/role.ts';
 import { staticRoleRoute } from './static/roles.ts';
@@ -64,6 +71,31 @@ const ldapEvents: EventSource = {
     areas: ['password/static/'],
     eventOf: async (name) => event('rotate', name),
   }),
+};
+
+// Recovery of the LDAP secrets engine's roles, static roles and whole mounts from a snapshot. A static role keeps its newer
+// password. `accounts` lists the managed directory accounts, which only one mount may manage.
+
+/**
+ * Recovers a library account without its check-out or password, and marks it for rotation: a borrower may know the snapshot's
+ * password.
+ */
+const recoverAccount: RecoverKey = ({ view }, key, value) =>
+  value &&
+  putJson(view, key, { name: parseJsonEntry<Account>(value).name, kind: 'rotating' } satisfies Account);
+
+const ldapRecovery: Recovery = {
+  ...ACCOUNT_RECOVERY,
+  items: () => [
+    recoverableDocuments('role', ROLES, 'role/'),
+    accountHolders({ kind: 'static-role', folder: STATIC_ROLES, stored: STATIC_ROLES, task: 'static' }, [
+      staticRolePutBack,
+    ]),
+  ],
+  async accounts(view) {
+    const url = (await getConnection(view))?.settings.url;
+    return (await view.list(MANAGED)).map((id) => `${id}@${url}`);
+  },
 };
 
 const ldapKeys: KeyTable = keyTable([

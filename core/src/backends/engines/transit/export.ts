@@ -1,5 +1,10 @@
-/** <mount>/export/{type}/{name}, with a version in the path or not. */
-import { transitExport, transitExportVersion } from '@holdfast/api/endpoints/transit-keys';
+/** <mount>/export and byok-export: keys in plain form, or wrapped for another server. The path may name a version. */
+import {
+  transitByokExport,
+  transitByokExportVersion,
+  transitExport,
+  transitExportVersion,
+} from '@holdfast/api/endpoints/transit-keys';
 import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import type { PemForm } from '../../../base/keys.ts';
@@ -18,6 +23,7 @@ import {
   type Versions,
 } from './key.ts';
 import { KEY_TYPES } from './key-type.ts';
+import { oaepHash, wrapKey } from './wrapping-key.ts';
 
 type Call = Context<typeof transitExport> | Context<typeof transitExportVersion>;
 
@@ -128,3 +134,33 @@ function inForm(
   // Vault keeps the trailing newline only for RSA.
   return family === 'rsa' ? text : text.trimEnd();
 }
+
+// <mount>/byok-export/{destination}/{source}: exports keys, wrapped for import into another mount.
+
+type ByokCall = Context<typeof transitByokExport> | Context<typeof transitByokExportVersion>;
+
+async function byokExport({ env, view, fields }: ByokCall): Promise<Response> {
+  const destination = await usableKey(view, fields.destination);
+  if (destination === undefined) throw internalError('no such destination key to export to');
+  const source = await usableKey(view, fields.source);
+  if (source === undefined) throw internalError('no such source key for export');
+  if (!source.exportable) throw userError('key is not exportable');
+  const hash = oaepHash(fields.hash);
+  if (!destination.type.startsWith('rsa-')) {
+    throw internalError('unsupported key type in use; must be a rsa key');
+  }
+  const { latestVersion } = destination;
+  const wrapping = (await getVersions(view, destination.name, [latestVersion])).get(latestVersion);
+  const publicKey = fromBase64(wrapping?.publicKey ?? '') as Bytes;
+  const keys: Record<string, string> = {};
+  const versions = await requestedVersions(view, source, 'version' in fields ? fields.version : undefined);
+  for (const [number, { privateKey, secret }] of versions) {
+    const material = fromBase64(privateKey ?? secret ?? '') as Bytes;
+    if (material.length === 0) throw internalError(`version ${number} has no private key`);
+    keys[number] = await wrapKey(env, publicKey, material, hash);
+  }
+  return { data: { name: source.name, type: source.type, keys } };
+}
+
+export const byokExportRoute = route(transitByokExport, { read: byokExport });
+export const byokExportVersionRoute = route(transitByokExportVersion, { read: byokExport });

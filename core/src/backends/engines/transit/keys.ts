@@ -1,6 +1,11 @@
-/** <mount>/keys and <mount>/keys/{name}. */
-
-import { transitKey, transitKeys } from '@holdfast/api/endpoints/transit-keys';
+/** <mount>/keys and <mount>/keys/{name}, with trim and soft-delete. */
+import {
+  transitKey,
+  transitKeySoftDelete,
+  transitKeySoftDeleteRestore,
+  transitKeys,
+  transitKeyTrim,
+} from '@holdfast/api/endpoints/transit-keys';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { pageOf } from '../../../model/logical/page.ts';
@@ -17,7 +22,16 @@ import {
   putGenerated,
 } from './create.ts';
 import { ItemFailure, userError } from './failure.ts';
-import { deleteKey, getKey, keyName, listKeys } from './key.ts';
+import {
+  deleteKey,
+  deleteVersions,
+  getKey,
+  type Key,
+  keyName,
+  listKeys,
+  putKey,
+  requireStoredKey,
+} from './key.ts';
 import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType } from './key-type.ts';
 import { keyChangedError } from './rotate.ts';
 import { shownKey } from './shown.ts';
@@ -89,3 +103,52 @@ async function remove(call: Call): Promise<Response> {
   deleteKey(view, key);
   return NO_CONTENT;
 }
+
+/** <mount>/keys/{name}/trim. */
+export const keyTrimRoute = route(transitKeyTrim, {
+  update: async (call) => {
+    const { view, fields } = call;
+    const key = await requireStoredKey(view, fields.name, 'invalid key name');
+    const first = fields.min_available_version;
+    if (first === undefined) throw userError('missing min_available_version');
+    checkTrim(key, first);
+    deleteVersions(view, key.name, Math.max(1, key.minAvailableVersion), first - 1);
+    const next = { ...key, minAvailableVersion: first };
+    putKey(view, next);
+    return shownKey(call, next);
+  },
+});
+
+function checkTrim(key: Key, first: number): void {
+  if (first < key.minAvailableVersion) throw userError('minimum available version cannot be decremented');
+  if (key.minEncryptionVersion === 0) {
+    throw userError('minimum available version cannot be set when minimum encryption version is not set');
+  }
+  if (first > key.minEncryptionVersion) {
+    throw userError('minimum available version cannot be greater than minmum encryption version');
+  }
+  if (first > key.minDecryptionVersion) {
+    throw userError('minimum available version cannot be greater than minimum decryption version');
+  }
+  if (first === 0) throw userError('minimum available version should be positive');
+}
+
+// <mount>/keys/{name}/soft-delete and soft-delete-restore, as OpenBao has them.
+
+type SoftDeleteCall = Context<typeof transitKeySoftDelete> | Context<typeof transitKeySoftDeleteRestore>;
+
+async function mark(call: SoftDeleteCall, isDeleted: boolean): Promise<Response> {
+  const { view, fields } = call;
+  const key = await getKey(view, fields.name);
+  if (key === undefined) return NO_CONTENT;
+  const { softDeleted: _before, ...rest } = key;
+  const next = isDeleted ? { ...rest, softDeleted: true as const } : rest;
+  putKey(view, next);
+  return shownKey(call, next);
+}
+
+export const keySoftDeleteRoute = route(transitKeySoftDelete, { delete: (call) => mark(call, true) });
+
+export const keySoftDeleteRestoreRoute = route(transitKeySoftDeleteRestore, {
+  update: (call) => mark(call, false),
+});

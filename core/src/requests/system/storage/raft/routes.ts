@@ -13,6 +13,8 @@ import { storageRaftBootstrapAnswerRoute, storageRaftBootstrapChallengeRoute } f
 import { storageRaftConversionRoute } from './conversion.ts';
 import { storageRaftJoinRoute } from './join.ts';
 import {
+  snapshotLoadIdRoute,
+  snapshotLoadRoute,
   storageRaftSnapshotConvertRoute,
   storageRaftSnapshotDryRunRoute,
   storageRaftSnapshotForceRoute,
@@ -24,7 +26,6 @@ import {
   snapshotAutoLoadRoute,
   snapshotAutoStatusRoute,
 } from './snapshot-auto.ts';
-import { snapshotLoadIdRoute, snapshotLoadRoute } from './snapshot-load.ts';
 
 export const storageRaftRoutes: readonly Route[] = [
   snapshotAutoConfigsRoute,

@@ -1,4 +1,5 @@
 /** sys/storage/raft/snapshot: saves everything that this cluster stores into one file, and restores such a file. */
+import { sysSnapshotLoad, sysSnapshotLoadId } from '@holdfast/api/endpoints/sys-snapshot-load';
 import {
   sysStorageRaftSnapshot,
   sysStorageRaftSnapshotConvert,
@@ -11,7 +12,7 @@ import { EMPTY } from '../../../../base/bytes.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import { writeState } from '../../../../storage/archive/write.ts';
 import { systemRoute } from '../../../kernel/core.ts';
-import { convertFrom, restoreFrom } from './restore-from.ts';
+import { convertFrom, restoreFrom, uploadOf } from './restore-from.ts';
 
 /** Only the work beyond this time is throttled, because clients wait 60 s by default. */
 const URGENT_MS = 15_000;
@@ -84,4 +85,24 @@ export const storageRaftSnapshotDryRunRoute = systemRoute(sysStorageRaftSnapshot
   update: async ({ core, request, caller, fields }) => ({
     data: await convertFrom({ core, request, caller }, { isDryRun: true, keepsClosed: fields.keep_closed }),
   }),
+});
+
+// Loads a snapshot beside the live data, shows it, and unloads it.
+
+export const snapshotLoadRoute = systemRoute(sysSnapshotLoad, {
+  update: async ({ core, request }) => ({
+    data: await core.backups.loaded.upload(uploadOf(request), Number(request.headers['content-length']) || 0),
+  }),
+  list: async ({ core }) => {
+    const key_info = Object.fromEntries(core.backups.loaded.list().map((one) => [one.snapshot_id, one]));
+    return { data: { keys: Object.keys(key_info), key_info } };
+  },
+});
+
+export const snapshotLoadIdRoute = systemRoute(sysSnapshotLoadId, {
+  read: async ({ core, fields }) => ({ data: core.backups.loaded.status(fields.snapshot_id) }),
+  delete: async ({ core, fields }) => {
+    await core.backups.loaded.unload(fields.snapshot_id, fields.force);
+    return NO_CONTENT;
+  },
 });
