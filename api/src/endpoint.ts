@@ -208,7 +208,8 @@ export function declare<const E extends Endpoint>(endpoint: E): E {
   return endpoint;
 }
 
-type ValueOf<T extends FieldType> = T extends 'string'
+/** The value that a handler gets for a field of this type. */
+export type ValueOf<T extends FieldType> = T extends 'string'
   ? string
   : T extends 'int' | 'duration'
     ? number

@@ -23,7 +23,7 @@ type ScheduleFields = {
 
 type Mount = Pick<ExternalContext, 'env' | 'instance'>;
 
-const NEVER: Schedule = { periodMs: 0, cron: '', windowMs: 0, since: 0 };
+export const NEVER: Schedule = { periodMs: 0, cron: '', windowMs: 0, since: 0 };
 
 /** Vault's bounds. It requires a long window only for database static roles. */
 const PERIOD_MS_MIN = 5000;

@@ -1,10 +1,19 @@
 /** The deprecated names of the token_* fields. They are still accepted, and shown for roles that were written with them. */
 import { badRequest } from '../../base/refusal.ts';
-import { seconds } from '../../base/time.ts';
+import type { Json } from '../../model/logical/request.ts';
 import { sanitizePolicies } from '../../model/tokens/policies.ts';
-import { type GivenTokenFields, type TokenParameters, withTokenFields } from './token-parameters.ts';
+import {
+  type GivenTokenFields,
+  NO_PARAMETERS,
+  shownTokenFields,
+  type TokenParameters,
+  withTokenFields,
+} from './token-parameters.ts';
 
 export type OldTokenField = 'policies' | 'num_uses' | 'ttl' | 'max_ttl' | 'period' | 'bound_cidrs';
+
+/** The last two fields of a role or configuration. `oldNames` are the deprecated fields that a read shows. */
+export type TokenSettings = { readonly token: TokenParameters; readonly oldNames: readonly OldTokenField[] };
 
 type Given = GivenTokenFields & {
   readonly policies?: readonly string[] | undefined;
@@ -46,21 +55,18 @@ export function oldNamesAfter(before: readonly OldTokenField[], given: Given): r
   );
 }
 
-/** Returns the deprecated names with their current values, omitting empty ones. */
-export function shownOldNames(
-  names: readonly OldTokenField[],
-  parameters: TokenParameters,
-): Readonly<Record<string, unknown>> {
-  const { policies, numUses, ttlMs, maxTtlMs, periodMs, boundCidrs } = parameters;
-  const values: { readonly [name in OldTokenField]: readonly string[] | number } = {
-    policies,
-    num_uses: numUses,
-    ttl: seconds(ttlMs),
-    max_ttl: seconds(maxTtlMs),
-    period: seconds(periodMs),
-    bound_cidrs: boundCidrs,
+/** Applies `tokenAfter` and `oldNamesAfter` to an entry, which is undefined if it is new. */
+export function tokenSettingsAfter(before: TokenSettings | undefined, given: Given): TokenSettings {
+  return {
+    token: tokenAfter(before?.token ?? NO_PARAMETERS, given),
+    oldNames: oldNamesAfter(before?.oldNames ?? [], given),
   };
-  const isSet = (value: readonly string[] | number) =>
-    typeof value === 'number' ? value > 0 : value.length > 0;
-  return Object.fromEntries(names.filter((name) => isSet(values[name])).map((name) => [name, values[name]]));
+}
+
+/** Returns the token fields of a read, and again under each deprecated name in use, unless its value is empty. */
+export function shownTokenSettings({ token, oldNames }: TokenSettings): Json {
+  const shown = shownTokenFields(token);
+  const isSet = (value: unknown) => (Array.isArray(value) ? value.length : Number(value)) > 0;
+  const old = oldNames.map((name) => [name, shown[`token_${name}`]]).filter(([, value]) => isSet(value));
+  return { ...shown, ...Object.fromEntries(old) };
 }

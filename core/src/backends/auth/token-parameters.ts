@@ -1,84 +1,61 @@
 /** The token_* settings that auth methods keep for each user or role. */
 
+import type { ValueOf } from '@holdfast/api';
+import { TOKEN_FIELDS } from '@holdfast/api/endpoints/token-fields';
 import { inRanges, isTokenRange, shortRange } from '../../base/cidr.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import { stepMeter } from '../../base/step-meter.ts';
-import { seconds } from '../../base/time.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
-import type { Grant, Request } from '../../model/logical/request.ts';
+import {
+  defaultsOf,
+  type Entry,
+  rowsOf,
+  SAME,
+  shownFields,
+  withGiven,
+} from '../../model/logical/field-table.ts';
+import type { Grant, Json, Request } from '../../model/logical/request.ts';
 
-export type TokenParameters = {
-  /** ms; 0 leaves it to the mount or the system. */
-  readonly ttlMs: number;
-  readonly maxTtlMs: number;
-  readonly explicitMaxTtlMs: number;
-  readonly periodMs: number;
-  readonly policies: readonly string[];
-  readonly noDefaultPolicy: boolean;
-  readonly boundCidrs: readonly string[];
-  /** Absent until it is given, so that a role reads as in Vault. */
-  readonly isIpBound?: boolean;
+const field = rowsOf(TOKEN_FIELDS);
+
+export const TOKEN_PARAMETERS = {
+  /** 0 leaves it to the mount or the system. */
+  ttlMs: field('token_ttl', { vault: SAME }),
+  maxTtlMs: field('token_max_ttl', { vault: SAME }),
+  explicitMaxTtlMs: field('token_explicit_max_ttl', { vault: SAME }),
+  periodMs: field('token_period', { vault: SAME }),
+  policies: field('token_policies', { vault: SAME }),
+  noDefaultPolicy: field('token_no_default_policy', { vault: SAME }),
+  boundCidrs: field('token_bound_cidrs', { vault: SAME, parse: (ranges) => ranges.map(shortRange) }),
   /** 0 sets no limit. */
-  readonly numUses: number;
-  readonly type: Grant['type'];
+  numUses: field('token_num_uses', { vault: SAME }),
+  type: field('token_type', { default: 'default', parse: typeOf }),
+  /** Optional, so that a role reads as in Vault. */
+  isIpBound: field('token_strictly_bind_ip', { optional: true }),
   /** Absent when empty. */
-  readonly aliasCustomMetadata?: Grant['metadata'];
+  aliasCustomMetadata: field('alias_metadata', { optional: true }),
 };
+
+export type TokenParameters = Entry<typeof TOKEN_PARAMETERS>;
 
 /** The token fields of a request. An undefined field keeps the stored value. */
 export type GivenTokenFields = {
-  readonly token_ttl?: number | undefined;
-  readonly token_max_ttl?: number | undefined;
-  readonly token_explicit_max_ttl?: number | undefined;
-  readonly token_period?: number | undefined;
-  readonly token_policies?: readonly string[] | undefined;
-  readonly token_no_default_policy?: boolean | undefined;
-  readonly token_bound_cidrs?: readonly string[] | undefined;
-  readonly token_strictly_bind_ip?: boolean | undefined;
-  readonly token_num_uses?: number | undefined;
-  readonly token_type?: string | undefined;
-  readonly alias_metadata?: Grant['metadata'] | undefined;
+  readonly [name in keyof typeof TOKEN_FIELDS]?: ValueOf<(typeof TOKEN_FIELDS)[name]['type']> | undefined;
 };
 
-export const NO_PARAMETERS: TokenParameters = {
-  ttlMs: 0,
-  maxTtlMs: 0,
-  explicitMaxTtlMs: 0,
-  periodMs: 0,
-  policies: [],
-  noDefaultPolicy: false,
-  boundCidrs: [],
-  numUses: 0,
-  type: 'default',
-};
+export const NO_PARAMETERS: TokenParameters = defaultsOf(TOKEN_PARAMETERS);
 
-const TYPES: ReadonlyMap<string, Grant['type']> = new Map<string, Grant['type']>([
-  ['', 'default'],
-  ['default', 'default'],
-  ['service', 'service'],
-  ['batch', 'batch'],
-  ['default-service', 'default-service'],
-  ['default-batch', 'default-batch'],
-]);
+/** The token types, indexed by the numbers that Vault stores. */
+export const TOKEN_TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
 
 /** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */
 export function withTokenFields(before: TokenParameters, given: GivenTokenFields): TokenParameters {
-  const type = given.token_type === undefined ? before.type : TYPES.get(given.token_type);
-  if (type === undefined) throw badRequest(`invalid 'token_type' value "${given.token_type}"`);
-  const custom = given.alias_metadata ?? before.aliasCustomMetadata ?? {};
-  const isIpBound = given.token_strictly_bind_ip ?? before.isIpBound;
+  const { aliasCustomMetadata: custom = {}, ...others } = withGiven(TOKEN_PARAMETERS, before, {
+    fields: given,
+  });
   const after: TokenParameters = {
-    ttlMs: given.token_ttl ?? before.ttlMs,
-    maxTtlMs: given.token_max_ttl ?? before.maxTtlMs,
-    explicitMaxTtlMs: given.token_explicit_max_ttl ?? before.explicitMaxTtlMs,
-    periodMs: given.token_period ?? before.periodMs,
-    policies: given.token_policies ?? before.policies,
-    noDefaultPolicy: given.token_no_default_policy ?? before.noDefaultPolicy,
-    boundCidrs: given.token_bound_cidrs?.map(shortRange) ?? before.boundCidrs,
-    numUses: given.token_num_uses ?? before.numUses,
-    type,
-    ...(isIpBound !== undefined && { isIpBound }),
+    ...others,
     ...(Object.keys(custom).length > 0 && { aliasCustomMetadata: parseCustomMetadata(custom, false) }),
   };
   check(after);
@@ -92,6 +69,12 @@ export type Client = Pick<Request, 'remoteAddress' | 'charge'>;
 export function checkBoundCidrs({ boundCidrs }: TokenParameters, { remoteAddress, charge }: Client): void {
   if (boundCidrs.length > 0 && !inRanges(remoteAddress, boundCidrs, stepMeter(charge)))
     throw permissionDenied();
+}
+
+function typeOf(given: string): Grant['type'] {
+  const type = TOKEN_TYPES.find((known) => known === (given || 'default'));
+  if (type === undefined) throw badRequest(`invalid 'token_type' value "${given}"`);
+  return type;
 }
 
 function check(parameters: TokenParameters): void {
@@ -117,18 +100,6 @@ function check(parameters: TokenParameters): void {
 }
 
 /** Formats the parameters for a read of a user or role, with durations in seconds. */
-export function shownTokenFields(parameters: TokenParameters): Readonly<Record<string, unknown>> {
-  return {
-    ...(parameters.aliasCustomMetadata && { alias_metadata: parameters.aliasCustomMetadata }),
-    token_bound_cidrs: parameters.boundCidrs,
-    token_explicit_max_ttl: seconds(parameters.explicitMaxTtlMs),
-    token_max_ttl: seconds(parameters.maxTtlMs),
-    token_no_default_policy: parameters.noDefaultPolicy,
-    token_num_uses: parameters.numUses,
-    token_period: seconds(parameters.periodMs),
-    token_policies: parameters.policies,
-    ...(parameters.isIpBound !== undefined && { token_strictly_bind_ip: parameters.isIpBound }),
-    token_ttl: seconds(parameters.ttlMs),
-    token_type: parameters.type,
-  };
+export function shownTokenFields(parameters: TokenParameters): Json {
+  return shownFields(TOKEN_PARAMETERS, parameters);
 }

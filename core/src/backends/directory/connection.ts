@@ -9,10 +9,10 @@ import { certificatesPem, hasDamagedBlock } from '@holdfast/api/pem';
 import { toBase64 } from '../../base/bytes.ts';
 import type { DirectoryTarget, TlsVersion } from '../../base/directories.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { parseDuration } from '../../base/time.ts';
 import type { Context } from '../../model/logical/context.ts';
 import { checkDuration } from '../../model/logical/duration.ts';
 import type { ExternalContext } from '../../model/logical/external-call.ts';
+import { defaultsOf, type Entry, shownFields, withGiven } from '../../model/logical/field-table.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -25,7 +25,7 @@ import { isAttributeName } from './names.ts';
 type Declaring<F extends Endpoint['fields']> = Omit<Endpoint, 'fields'> & { readonly fields: F };
 
 /** The connection settings, under their API names; durations in ms. */
-export type Settings = Fields<Declaring<typeof LDAP_SETTINGS>>;
+export type Settings = Entry<typeof LDAP_SETTINGS>;
 
 export type ConfigCall = Pick<Context, 'view' | 'given' | 'env' | 'instance' | 'epochs'> & {
   readonly fields: Fields<Declaring<typeof LDAP_CONNECTION>>;
@@ -65,13 +65,7 @@ const SETTINGS_LENGTH_MAX = 512 * 1024;
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 const CHOICES = ['tls_min_version', 'tls_max_version', 'dereference_aliases', 'schema'] as const;
 
-// Each declaration has a default, so the result has every field.
-export const DEFAULT_SETTINGS = Object.fromEntries(
-  Object.entries(LDAP_SETTINGS).map(([name, field]) => [
-    name,
-    field.type === 'duration' ? parseDuration(field.default) : field.default,
-  ]),
-) as Settings;
+export const DEFAULT_SETTINGS: Settings = defaultsOf(LDAP_SETTINGS);
 
 export function getConnection<C extends Connection>(view: ReadTx): Promise<C | undefined> {
   return getFrozenJson<C>(view, CONNECTIONS + DIRECTORY);
@@ -89,10 +83,7 @@ export async function changedConnection(
   call: ConfigCall,
   before: Connection | undefined,
 ): Promise<Connection> {
-  const given = Object.entries(call.fields).filter(
-    ([name]) => call.given.has(name) && Object.hasOwn(LDAP_SETTINGS, name),
-  );
-  const merged: Settings = { ...DEFAULT_SETTINGS, ...before?.settings, ...Object.fromEntries(given) };
+  const merged = withGiven(LDAP_SETTINGS, { ...DEFAULT_SETTINGS, ...before?.settings }, call);
   const settings = { ...merged, url: merged.url.toLowerCase() };
   // Vault shows an empty string for a setting that is newer than its stored configuration.
   if (settings.tls_max_version === '' && settings.tls_min_version === 'tls13')
@@ -144,11 +135,9 @@ export function shownConnection({
   settings,
   schedule,
 }: Pick<Connection, 'settings'> & Partial<Connection>): Json {
-  const { client_tls_cert: _certificate, client_tls_key: _key, ...shown } = settings;
+  const { client_tls_cert: _certificate, ...shown } = shownFields(LDAP_SETTINGS, settings, seconds);
   return {
     ...shown,
-    connection_timeout: seconds(settings.connection_timeout),
-    request_timeout: seconds(settings.request_timeout),
     rotation_period: seconds(schedule?.periodMs ?? 0),
     rotation_policy: '',
     rotation_schedule: schedule?.cron ?? '',

@@ -96,9 +96,9 @@ export type ExportItem = {
 
   /**
    * Exports the thing at `path`, and counts it. If `work` fails, its writes are dropped and it is left out. Returns whether it
-   * was exported.
+   * was exported. `work` gets this item with that `path`.
    */
-  part(path: string, work: () => Promise<void>): Promise<boolean>;
+  part(path: string, work: (part: ExportItem) => Promise<void>): Promise<boolean>;
   /** Adds a finding about `path`, or else the item's own, to the report. The writes stay. Equal messages are merged. */
   report(kind: FindingKind, text: string, path?: string): void;
   /**

@@ -3,12 +3,13 @@ import { test } from 'node:test';
 import { BACKENDS } from '../../backends/backends.ts';
 import { BUILTIN_TYPES } from '../../base/namespace.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import type { Entry } from '../../model/logical/field-table.ts';
 import type { KeyTable } from '../../model/logical/key-table.ts';
 import { newRootMount } from '../../model/mounts/builtin.ts';
 import { SINGLETON_TYPES } from '../../model/mounts/catalog.ts';
 import type { MountEntry } from '../../model/mounts/mount.ts';
 import { keyTableOf } from '../../requests/system/storage-keys.ts';
-import { fieldsOf } from '../contract/fields.ts';
+import { decisionsOf, fieldsOf } from '../contract/fields.ts';
 import { converterOf } from './converters.ts';
 import { exporterOf } from './exporters.ts';
 
@@ -51,4 +52,15 @@ test('a stored field without a decision fails its item, unless it is not set', (
     () => fieldsOf(stored({ later: ['10.0.0.0/8'] }), { ttl: 'TTL' }),
     /does not know the stored field later/,
   );
+});
+
+test('a row without a name in Vault needs a decision, and fails its item without one', () => {
+  const table = { ttlMs: { type: 'duration', vault: 'TTL' }, ranges: { type: 'list' } } as const;
+  const entry: Entry<typeof table> = { ttlMs: 5, ranges: ['10.0.0.0/8'] };
+  assert.deepEqual(fieldsOf(entry, { ...decisionsOf(table), ranges: 'Ranges' }), {
+    TTL: 5e6,
+    Ranges: entry.ranges,
+  });
+  // @ts-expect-error: `ranges` has no decision.
+  assert.throws(() => fieldsOf(entry, decisionsOf(table)), /does not know the stored field ranges/);
 });

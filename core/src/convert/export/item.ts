@@ -49,7 +49,7 @@ export function itemOf(deps: ItemDeps, context: MountContext, entry: Entry, effe
   const keyOf = (key: string) => (key.startsWith('/') ? key.slice(1) : mount.prefix + key);
   const pathOf = (path: string) =>
     path.startsWith('/') ? path.slice(1) : mountRequestPath(mount.entry) + path;
-  return {
+  const item: ExportItem = {
     ...shared,
     ...entry,
     mount,
@@ -69,7 +69,7 @@ export function itemOf(deps: ItemDeps, context: MountContext, entry: Entry, effe
     async part(path, work) {
       const before = effects.length;
       try {
-        await work();
+        await work(path === entry.path ? item : itemOf(deps, context, { ...entry, path }, effects));
         effects.push({ kind: 'exported', mount });
         return true;
       } catch (error) {
@@ -95,4 +95,5 @@ export function itemOf(deps: ItemDeps, context: MountContext, entry: Entry, effe
     namespaces: () => mounts.namespaces,
     at: async (other) => itemOf(deps, await deps.contextOf(other), entry, effects),
   };
+  return item;
 }

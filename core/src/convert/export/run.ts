@@ -105,7 +105,7 @@ class Run {
     for (const section of sections) {
       if ('skipped' in section) continue;
       const work = (item: ExportItem) =>
-        section.path ? item.part(item.path, () => section.export(item)) : section.export(item);
+        section.path ? item.part(item.path, section.export) : section.export(item);
       for await (const [key, value] of this.#entriesOf(mount, section, sections)) {
         if (mount.exporter === undefined) return;
         const name = key.slice(section.keys.length);

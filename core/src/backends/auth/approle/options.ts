@@ -1,38 +1,23 @@
 /** Validates the role options that a request may change, and formats them for reads. */
 
+import type { Fields } from '@holdfast/api';
+import type { approleRole } from '@holdfast/api/endpoints/approle';
 import { isCidr, RANGE_STEPS, withinAny } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { StepMeter } from '../../../base/step-meter.ts';
 import { goDuration, seconds } from '../../../base/time.ts';
+import { defaultsOf, shownFields, withGiven } from '../../../model/logical/field-table.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
-import { shownOldNames } from '../old-token-fields.ts';
-import {
-  type GivenTokenFields,
-  NO_PARAMETERS,
-  shownTokenFields,
-  withTokenFields,
-} from '../token-parameters.ts';
-import type { OldName, Role, RoleOptions } from './role.ts';
+import { oldNamesAfter, shownTokenSettings } from '../old-token-fields.ts';
+import { NO_PARAMETERS, withTokenFields } from '../token-parameters.ts';
+import type { Role, RoleOptions } from './role.ts';
+import { OPTION_FIELDS } from './role.ts';
 
-export const NO_OPTIONS: RoleOptions = {
-  bindSecretId: true,
-  secretIdBoundCidrs: [],
-  secretIdNumUses: 0,
-  secretIdTtlMs: 0,
-  token: NO_PARAMETERS,
-  oldNames: [],
-};
+export const NO_OPTIONS: RoleOptions = { ...defaultsOf(OPTION_FIELDS), token: NO_PARAMETERS, oldNames: [] };
 
 /** The options in a request. An undefined field keeps the stored value. */
-export type GivenOptions = GivenTokenFields & {
-  readonly bind_secret_id?: boolean | undefined;
-  readonly secret_id_bound_cidrs?: readonly string[] | undefined;
-  readonly bound_cidr_list?: readonly string[] | undefined;
-  readonly secret_id_num_uses?: number | undefined;
-  readonly secret_id_ttl?: number | undefined;
-  readonly policies?: readonly string[] | undefined;
-  readonly period?: number | undefined;
-};
+export type GivenOptions = Partial<Omit<Fields<typeof approleRole>, 'role_name'>>;
 
 /** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */
 export function withOptions(before: RoleOptions, given: GivenOptions, maxLeaseTtlMs: number): RoleOptions {
@@ -47,17 +32,8 @@ export function withOptions(before: RoleOptions, given: GivenOptions, maxLeaseTt
     token_period: given.token_period ?? period,
   });
   if (period !== undefined) checkPeriod(token.periodMs, maxLeaseTtlMs);
-  return {
-    bindSecretId: given.bind_secret_id ?? before.bindSecretId,
-    secretIdBoundCidrs: cidrs ?? before.secretIdBoundCidrs,
-    secretIdNumUses: uses ?? before.secretIdNumUses,
-    secretIdTtlMs: ttlMs ?? before.secretIdTtlMs,
-    token,
-    oldNames: OLD_NAMES.filter(
-      (name) =>
-        given[name] !== undefined || (before.oldNames.includes(name) && given[`token_${name}`] === undefined),
-    ),
-  };
+  const own = withGiven(OPTION_FIELDS, before, { fields: { ...given, secret_id_bound_cidrs: cidrs } });
+  return { ...own, token, oldNames: oldNamesAfter(before.oldNames, given) };
 }
 
 /** Refusal 400 for a period that the mount does not allow. */
@@ -97,17 +73,10 @@ export function checkDuration(field: string, ms: number): void {
 }
 
 /** Returns every option as a role read shows it, including the deprecated names that are in use. */
-export function shownOptions(role: Role): Readonly<Record<string, unknown>> {
-  const { token, oldNames } = role;
+export function shownOptions(role: Role): Json {
   return {
-    bind_secret_id: role.bindSecretId,
+    ...shownFields(OPTION_FIELDS, role),
     local_secret_ids: role.localSecretIds,
-    secret_id_bound_cidrs: role.secretIdBoundCidrs.length === 0 ? null : role.secretIdBoundCidrs,
-    secret_id_num_uses: role.secretIdNumUses,
-    secret_id_ttl: seconds(role.secretIdTtlMs),
-    ...shownTokenFields(token),
-    ...shownOldNames(oldNames, token),
+    ...shownTokenSettings(role),
   };
 }
-
-const OLD_NAMES: readonly OldName[] = ['policies', 'period'];

@@ -6,29 +6,32 @@
  * Its secret IDs are stored beside it, or only on this cluster (secret-id.ts).
  */
 
+import { approleRole } from '@holdfast/api/endpoints/approle';
 import { fromBase64, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { lowerUuid, uuid } from '../../../base/ids.ts';
 import { CREDENTIAL_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getFrozenJson, getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import type { TokenSettings } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
-import type { TokenParameters } from '../token-parameters.ts';
 
-/** Deprecated field names, shown only for roles that were written with them. */
-export type OldName = 'policies' | 'period';
+const field = rowsOf(approleRole.fields);
 
-export type RoleOptions = {
-  readonly bindSecretId: boolean;
-  readonly secretIdBoundCidrs: readonly string[];
-  /** 0 sets no limit. */
-  readonly secretIdNumUses: number;
-  /** ms; 0 sets no limit. */
-  readonly secretIdTtlMs: number;
-  readonly token: TokenParameters;
-  readonly oldNames: readonly OldName[];
+export const OPTION_FIELDS = {
+  bindSecretId: field('bind_secret_id', { vault: SAME, default: true }),
+  secretIdBoundCidrs: field('secret_id_bound_cidrs', {
+    vault: SAME,
+    show: (list) => (list.length ? list : null),
+  }),
+  /** 0 sets no limit, in both. */
+  secretIdNumUses: field('secret_id_num_uses', { vault: SAME }),
+  secretIdTtlMs: field('secret_id_ttl', { vault: SAME }),
 };
+
+export type RoleOptions = Entry<typeof OPTION_FIELDS> & TokenSettings;
 
 export type Role = RoleOptions & {
   /** The role name, in lower case. */

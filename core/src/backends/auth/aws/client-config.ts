@@ -5,6 +5,14 @@ import { type AwsService, isAwsEndpoint, isAwsRegion } from '../../../base/aws.t
 import { badRequest } from '../../../base/refusal.ts';
 import type { AwsAccess } from '../../../model/logical/aws-client.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import {
+  defaultsOf,
+  type Entry,
+  rowsOf,
+  SAME,
+  shownFields,
+  withGiven,
+} from '../../../model/logical/field-table.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -13,32 +21,31 @@ import { awsAddressChange } from '../../accounts/aws-address-change.ts';
 import { changedKeys, getRootKey, NO_ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
 import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
 
-export type ClientConfig = {
-  readonly ec2Endpoint: string;
-  readonly iamEndpoint: string;
-  readonly stsEndpoint: string;
-  readonly stsRegion: string;
-  readonly usesClientRegion: boolean;
-  readonly serverId: string;
-  /** In lower case. Null until it is first written, as Vault shows it. */
-  readonly allowedHeaders: readonly string[] | null;
-  readonly retriesMax: number;
+const field = rowsOf(awsAuthClient.fields);
+
+export const CLIENT_FIELDS = {
+  ec2Endpoint: field('endpoint', { vault: SAME }),
+  iamEndpoint: field('iam_endpoint', { vault: SAME }),
+  stsEndpoint: field('sts_endpoint', { vault: SAME }),
+  stsRegion: field('sts_region', { vault: SAME }),
+  usesClientRegion: field('use_sts_region_from_client', { vault: SAME }),
+  serverId: field('iam_server_id_header_value', { vault: SAME }),
+  /** In lower case. */
+  allowedHeaders: field('allowed_sts_header_values', {
+    default: null,
+    parse: headersOf,
+    show: (names) => names.map(shownHeader),
+  }),
+  retriesMax: field('max_retries', { vault: SAME, default: -1 }),
 };
+
+export type ClientConfig = Entry<typeof CLIENT_FIELDS>;
 
 type Call = Context<typeof awsAuthClient>;
 
 export const CLIENT_CONFIG = 'config/client';
 
-const DEFAULTS: ClientConfig = {
-  ec2Endpoint: '',
-  iamEndpoint: '',
-  stsEndpoint: '',
-  stsRegion: '',
-  usesClientRegion: false,
-  serverId: '',
-  allowedHeaders: null,
-  retriesMax: -1,
-};
+const DEFAULTS: ClientConfig = defaultsOf(CLIENT_FIELDS);
 
 /** Vault shows these settings of its Enterprise edition as unset. */
 const ABSENT_SETTINGS = {
@@ -81,21 +88,9 @@ async function exists({ view }: Call): Promise<boolean> {
 async function read({ view }: Call): Promise<Response> {
   const config = await getJson<ClientConfig>(view, CLIENT_CONFIG);
   if (config === undefined) return {};
-  const { allowedHeaders } = config;
   const root = await getRootKey(view);
   return {
-    data: {
-      access_key: root.keys.accessKeyId,
-      endpoint: config.ec2Endpoint,
-      iam_endpoint: config.iamEndpoint,
-      sts_endpoint: config.stsEndpoint,
-      sts_region: config.stsRegion,
-      use_sts_region_from_client: config.usesClientRegion,
-      iam_server_id_header_value: config.serverId,
-      allowed_sts_header_values: allowedHeaders?.map(shownHeader) ?? null,
-      max_retries: config.retriesMax,
-      ...ABSENT_SETTINGS,
-    },
+    data: { access_key: root.keys.accessKeyId, ...shownFields(CLIENT_FIELDS, config), ...ABSENT_SETTINGS },
     warnings: previousKeyWarnings(root),
   };
 }
@@ -108,20 +103,8 @@ async function update(call: Call): Promise<Response> {
   }
   if (fields.sts_region && !isAwsRegion(fields.sts_region))
     throw badRequest('sts_region must be the name of a region, such as eu-central-1');
-  const headers = fields.allowed_sts_header_values?.filter(Boolean).map((name) => name.toLowerCase());
-  if (headers?.some((name) => !/^[\w-]+$/.test(name)))
-    throw badRequest('allowed_sts_header_values must be a list of header names');
   const before = await getClientConfig(view);
-  const config: ClientConfig = {
-    ec2Endpoint: fields.endpoint ?? before.ec2Endpoint,
-    iamEndpoint: fields.iam_endpoint ?? before.iamEndpoint,
-    stsEndpoint: fields.sts_endpoint ?? before.stsEndpoint,
-    stsRegion: fields.sts_region ?? before.stsRegion,
-    usesClientRegion: fields.use_sts_region_from_client ?? before.usesClientRegion,
-    serverId: fields.iam_server_id_header_value ?? before.serverId,
-    allowedHeaders: headers ?? before.allowedHeaders,
-    retriesMax: fields.max_retries ?? before.retriesMax,
-  };
+  const config = withGiven(CLIENT_FIELDS, before, call);
   const root = await getRootKey(view);
   const keys = changedKeys(fields, root.keys);
   const moved = announceAddress(
@@ -139,6 +122,12 @@ async function update(call: Call): Promise<Response> {
 async function remove({ view, env }: Call): Promise<Response> {
   view.delete(CLIENT_CONFIG);
   return warnedWith200(setRootKey(view, await getRootKey(view), NO_ROOT_KEY.keys, env.clock.now()));
+}
+
+function headersOf(given: readonly string[]): readonly string[] {
+  const headers = given.filter(Boolean).map((name) => name.toLowerCase());
+  if (headers.every((name) => /^[\w-]+$/.test(name))) return headers;
+  throw badRequest('allowed_sts_header_values must be a list of header names');
 }
 
 function endpointsOf({ ec2Endpoint, iamEndpoint, stsEndpoint }: ClientConfig) {

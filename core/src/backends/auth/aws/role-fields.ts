@@ -6,9 +6,9 @@ import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Context } from '../../../model/logical/context.ts';
-import { oldNamesAfter, tokenAfter } from '../old-token-fields.ts';
-import { NO_PARAMETERS } from '../token-parameters.ts';
-import { type AuthType, INSTANCE_BOUNDS, type InstanceBounds, type Role } from './role.ts';
+import { withGiven } from '../../../model/logical/field-table.ts';
+import { tokenSettingsAfter } from '../old-token-fields.ts';
+import { type AuthType, INSTANCE_BOUNDS, ROLE_FIELDS, type Role } from './role.ts';
 
 export type RoleFields = Omit<Fields<typeof awsAuthRole>, 'role'>;
 
@@ -26,22 +26,14 @@ export function roleAfter(
   const authType = authTypeOf(before, given.auth_type);
   if (before?.resolvesIds && given.resolve_aws_unique_ids === false)
     throw badRequest('changing resolve_aws_unique_ids from true to false is not allowed');
-  const bounds = INSTANCE_BOUNDS.map((name) => [name, given[name]?.filter(Boolean) ?? before?.[name] ?? []]);
   const role: Role = {
-    // Each name of INSTANCE_BOUNDS has its entry.
-    ...(Object.fromEntries(bounds) as InstanceBounds),
+    ...withGiven(ROLE_FIELDS, before, { fields: given }),
     id: before?.id ?? uuid(env.entropy),
     authType,
-    boundPrincipalArns: given.bound_iam_principal_arn?.filter(Boolean) ?? before?.boundPrincipalArns ?? [],
     boundPrincipalIds: before?.boundPrincipalIds ?? [],
-    resolvesIds: given.resolve_aws_unique_ids ?? before?.resolvesIds ?? true,
     inferredRegion: inferredRegionOf(authType, before?.inferredRegion ?? '', given),
-    tagKey: given.role_tag ?? before?.tagKey ?? '',
     hmacKey: before?.hmacKey ?? uuid(env.entropy),
-    allowMigration: given.allow_instance_migration ?? before?.allowMigration ?? false,
-    isSingleLogin: given.disallow_reauthentication ?? before?.isSingleLogin ?? false,
-    token: tokenAfter(before?.token ?? NO_PARAMETERS, given),
-    oldNames: oldNamesAfter(before?.oldNames ?? [], given),
+    ...tokenSettingsAfter(before, given),
   };
   checkBounds(role);
   checkEc2Settings(role);

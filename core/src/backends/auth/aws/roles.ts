@@ -5,13 +5,13 @@ import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
-import { shownOldNames } from '../old-token-fields.ts';
-import { shownTokenFields } from '../token-parameters.ts';
+import { shownTokenSettings } from '../old-token-fields.ts';
 import { accountIn, describePrincipal, withAwsErrorContext } from './account.ts';
 import { isWildcard, parseArn } from './arn.ts';
-import { getRole, INSTANCE_BOUNDS, putRole, ROLES, type Role } from './role.ts';
+import { getRole, putRole, ROLE_FIELDS, ROLES, type Role } from './role.ts';
 import { INFERRED_TYPE, roleAfter } from './role-fields.ts';
 
 type Call = Context<typeof awsAuthRole>;
@@ -46,18 +46,11 @@ async function read({ view, fields }: Call): Promise<Response> {
     data: {
       role_id: role.id,
       auth_type: role.authType,
-      bound_iam_principal_arn: role.boundPrincipalArns,
+      ...shownFields(ROLE_FIELDS, role),
       bound_iam_principal_id: role.boundPrincipalIds,
-      resolve_aws_unique_ids: role.resolvesIds,
       inferred_entity_type: role.inferredRegion && INFERRED_TYPE,
-      inferred_aws_region: role.inferredRegion,
-      ...Object.fromEntries(INSTANCE_BOUNDS.map((name) => [name, role[name]])),
       ...(role.bound_ec2_instance_id.length === 0 && { bound_ec2_instance_id: null }),
-      role_tag: role.tagKey,
-      allow_instance_migration: role.allowMigration,
-      disallow_reauthentication: role.isSingleLogin,
-      ...shownTokenFields(role.token),
-      ...shownOldNames(role.oldNames, role.token),
+      ...shownTokenSettings(role),
     },
   };
 }

@@ -1,48 +1,59 @@
 /** A role as it is stored: `cert/<name>` in the mount's own storage. */
+import { certCertificate } from '@holdfast/api/endpoints/cert';
 import { hasDamagedBlock, isCertificate, type PemBlock, pemBlocks, pemText } from '@holdfast/api/pem';
 import { EMPTY, fromBase64 } from '../../../base/bytes.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
+import { type Entry, rowsOf } from '../../../model/logical/field-table.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import type { OldTokenField } from '../old-token-fields.ts';
-import type { TokenParameters } from '../token-parameters.ts';
+import type { TokenSettings } from '../old-token-fields.ts';
 
-/** The name patterns, of which one in each list must match. A list is null if it was never set, as clients read it back. */
-export type AllowedNames = {
-  readonly any: readonly string[] | null;
-  readonly commonNames: readonly string[] | null;
-  readonly dnsNames: readonly string[] | null;
-  readonly emailAddresses: readonly string[] | null;
-  readonly uris: readonly string[] | null;
-  /** Absent in roles of format 2. */
-  readonly organizations?: readonly string[] | null;
-  readonly organizationalUnits: readonly string[] | null;
-};
+const field = rowsOf(certCertificate.fields);
 
-export type OcspRules = {
-  readonly enabled: boolean;
-  /** Further CA certificates for verifying OCSP responses, as PEM. */
-  readonly authorities: string;
-  readonly servers: readonly string[] | null;
-  readonly failOpen: boolean;
-  /** Queries every responder, instead of stopping at the first that reports a status. */
-  readonly askAll: boolean;
-  /** ms; 0 sets no limit. */
-  readonly ageMsMax: number;
-  readonly retriesMax: number;
-};
-
-export type Role = {
+export const ROLE_FIELDS = {
   /** PEM as it was given. */
-  readonly certificate: string;
-  readonly displayName: string;
-  readonly allowed: AllowedNames;
-  readonly requiredExtensions: readonly string[] | null;
-  readonly metadataExtensions: readonly string[] | null;
-  readonly ocsp: OcspRules;
-  readonly token: TokenParameters;
-  readonly oldNames: readonly OldTokenField[];
+  certificate: field('certificate', { vault: 'Certificate' }),
+  displayName: field('display_name', { vault: 'DisplayName' }),
+  /** The name patterns, of which one in each list must match. */
+  allowed: {
+    any: field('allowed_names', { vault: 'AllowedNames', default: null }),
+    commonNames: field('allowed_common_names', { vault: 'AllowedCommonNames', default: null }),
+    dnsNames: field('allowed_dns_sans', { vault: 'AllowedDNSSANs', default: null }),
+    emailAddresses: field('allowed_email_sans', { vault: 'AllowedEmailSANs', default: null }),
+    uris: field('allowed_uri_sans', { vault: 'AllowedURISANs', default: null }),
+    /** Absent in roles of format 2. */
+    organizations: field('allowed_organizations', {
+      vault: 'AllowedOrganizations',
+      default: null,
+      optional: true,
+    }),
+    organizationalUnits: field('allowed_organizational_units', {
+      vault: 'AllowedOrganizationalUnits',
+      default: null,
+    }),
+  },
+  requiredExtensions: field('required_extensions', { vault: 'RequiredExtensions', default: null }),
+  metadataExtensions: field('allowed_metadata_extensions', {
+    vault: 'AllowedMetadataExtensions',
+    default: null,
+  }),
+  ocsp: {
+    enabled: field('ocsp_enabled', { vault: 'OcspEnabled' }),
+    /** Further CA certificates for verifying OCSP responses, as PEM. */
+    authorities: field('ocsp_ca_certificates', { vault: 'OcspCaCertificates' }),
+    servers: field('ocsp_servers_override', { vault: 'OcspServersOverride', default: null }),
+    failOpen: field('ocsp_fail_open', { vault: 'OcspFailOpen' }),
+    /** Queries every responder, instead of stopping at the first that reports a status. */
+    askAll: field('ocsp_query_all_servers', { vault: 'OcspQueryAllServers' }),
+    /** 0 sets no limit. */
+    ageMsMax: field('ocsp_this_update_max_age', { vault: 'OcspThisUpdateMaxAge' }),
+    retriesMax: field('ocsp_max_retries', { vault: 'OcspMaxRetries', default: 4 }),
+  },
 };
+
+export type Role = Entry<typeof ROLE_FIELDS> & TokenSettings;
+export type AllowedNames = Role['allowed'];
+export type OcspRules = Role['ocsp'];
 
 export const ROLES = 'cert/';
 

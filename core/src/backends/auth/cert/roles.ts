@@ -5,41 +5,24 @@ import { seconds } from '../../../base/time.ts';
 import { allowsClients } from '../../../base/x509/chain.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
-import { oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
+import { shownTokenSettings, tokenSettingsAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
-import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
-import { certificatesIn, getRole, hasDamagedCertificate, putRole, ROLES, type Role } from './role.ts';
+import type { TokenParameters } from '../token-parameters.ts';
+import {
+  certificatesIn,
+  getRole,
+  hasDamagedCertificate,
+  putRole,
+  ROLE_FIELDS,
+  ROLES,
+  type Role,
+} from './role.ts';
 
 type Call = Context<typeof certCertificate>;
 type Given = Call['fields'];
-
-const NEW_ROLE: Role = {
-  certificate: '',
-  displayName: '',
-  allowed: {
-    any: null,
-    commonNames: null,
-    dnsNames: null,
-    emailAddresses: null,
-    uris: null,
-    organizationalUnits: null,
-  },
-  requiredExtensions: null,
-  metadataExtensions: null,
-  ocsp: {
-    enabled: false,
-    authorities: '',
-    servers: null,
-    failOpen: false,
-    askAll: false,
-    ageMsMax: 0,
-    retriesMax: 4,
-  },
-  token: NO_PARAMETERS,
-  oldNames: [],
-};
 
 export const rolesRoute = route(certCertificates, { list: lowerCaseNamesIn(ROLES) });
 
@@ -48,36 +31,12 @@ export const roleRoute = route(certCertificate, { read, update, delete: remove }
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, roleName(fields.name));
   if (role === undefined) return {};
-  const { allowed, ocsp, token } = role;
-  return {
-    data: {
-      certificate: role.certificate,
-      display_name: role.displayName,
-      allowed_names: allowed.any,
-      allowed_common_names: allowed.commonNames,
-      allowed_dns_sans: allowed.dnsNames,
-      allowed_email_sans: allowed.emailAddresses,
-      allowed_uri_sans: allowed.uris,
-      allowed_organizations: allowed.organizations ?? null,
-      allowed_organizational_units: allowed.organizationalUnits,
-      required_extensions: role.requiredExtensions,
-      allowed_metadata_extensions: role.metadataExtensions,
-      ocsp_ca_certificates: ocsp.authorities,
-      ocsp_enabled: ocsp.enabled,
-      ocsp_servers_override: ocsp.servers,
-      ocsp_fail_open: ocsp.failOpen,
-      ocsp_query_all_servers: ocsp.askAll,
-      ocsp_this_update_max_age: seconds(ocsp.ageMsMax),
-      ocsp_max_retries: ocsp.retriesMax,
-      ...shownTokenFields(token),
-      ...shownOldNames(role.oldNames, token),
-    },
-  };
+  return { data: { ...shownFields(ROLE_FIELDS, role), ...shownTokenSettings(role) } };
 }
 
 async function update({ view, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Call): Promise<Response> {
   const name = roleName(fields.name);
-  const role = roleOf(name, (await getRole(view, name)) ?? NEW_ROLE, fields);
+  const role = roleOf(name, await getRole(view, name), fields);
   putRole(view, name, role);
   const warnings = ttlWarnings(role.token, defaultLeaseTtlMs, maxLeaseTtlMs);
   return warnedWith200(warnings);
@@ -89,39 +48,19 @@ async function remove({ view, fields }: Call): Promise<Response> {
 }
 
 /** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */
-function roleOf(name: string, before: Role, given: Given): Role {
-  const { allowed, ocsp } = before;
+function roleOf(name: string, before: Role | undefined, given: Given): Role {
   // The oldest field name applies if neither newer one is given.
   const isOldest = given.lease !== undefined && given.token_ttl === undefined;
   const ttl = given.ttl ?? (isOldest ? (given.lease ?? 0) * 1000 : undefined);
   // Policies are stored and shown as they were written; tokens get them in lower case.
-  const policies = given.token_policies ?? given.policies ?? before.token.policies;
-  const token = { ...tokenAfter(before.token, { ...given, ttl }), policies };
+  const policies = given.token_policies ?? given.policies ?? before?.token.policies ?? [];
+  const { token, oldNames } = tokenSettingsAfter(before, { ...given, ttl });
+  const own = withGiven(ROLE_FIELDS, before, { fields: given });
   const role: Role = {
-    certificate: given.certificate ?? before.certificate,
-    displayName: (given.display_name ?? before.displayName) || name,
-    allowed: {
-      any: given.allowed_names ?? allowed.any,
-      commonNames: given.allowed_common_names ?? allowed.commonNames,
-      dnsNames: given.allowed_dns_sans ?? allowed.dnsNames,
-      emailAddresses: given.allowed_email_sans ?? allowed.emailAddresses,
-      uris: given.allowed_uri_sans ?? allowed.uris,
-      organizations: given.allowed_organizations ?? allowed.organizations ?? null,
-      organizationalUnits: given.allowed_organizational_units ?? allowed.organizationalUnits,
-    },
-    requiredExtensions: given.required_extensions ?? before.requiredExtensions,
-    metadataExtensions: given.allowed_metadata_extensions ?? before.metadataExtensions,
-    ocsp: {
-      enabled: given.ocsp_enabled ?? ocsp.enabled,
-      authorities: given.ocsp_ca_certificates ?? ocsp.authorities,
-      servers: given.ocsp_servers_override ?? ocsp.servers,
-      failOpen: given.ocsp_fail_open ?? ocsp.failOpen,
-      askAll: given.ocsp_query_all_servers ?? ocsp.askAll,
-      ageMsMax: given.ocsp_this_update_max_age ?? ocsp.ageMsMax,
-      retriesMax: given.ocsp_max_retries ?? ocsp.retriesMax,
-    },
-    token,
-    oldNames: oldNamesAfter(before.oldNames, { ...given, ttl }),
+    ...own,
+    displayName: own.displayName || name,
+    token: { ...token, policies },
+    oldNames,
   };
   check(role);
   for (const field of ['certificate', 'ocsp_ca_certificates'] as const) {

@@ -3,39 +3,36 @@ import { githubConfig } from '@holdfast/api/endpoints/github';
 import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { defaultsOf, type Entry, rowsOf, SAME, shownFields } from '../../../model/logical/field-table.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { baseUrl as withoutSlashes } from '../jose/base-url.ts';
 import { reasonOf } from '../jose/fetch.ts';
-import { type OldTokenField, oldNamesAfter, shownOldNames, tokenAfter } from '../old-token-fields.ts';
-import { NO_PARAMETERS, shownTokenFields, type TokenParameters } from '../token-parameters.ts';
+import { oldNamesAfter, shownTokenSettings, type TokenSettings, tokenAfter } from '../old-token-fields.ts';
+import { NO_PARAMETERS } from '../token-parameters.ts';
 import { getOrganization } from './rest-api.ts';
 
-export type Config = {
-  readonly organization: string;
+const field = rowsOf(githubConfig.fields);
+
+export const CONFIG_FIELDS = {
+  organization: field('organization', { vault: SAME }),
   /**
    * Logins check this: the name of a renamed or deleted organization can be claimed by anyone. It is stored as 0 only from the
    * snapshot of a Vault that had not looked it up, until the first login.
    */
-  readonly organizationId: number;
+  organizationId: field('organization_id', { vault: SAME }),
   /** Ends in a slash; empty for github.com. */
-  readonly baseUrl: string;
-  readonly token: TokenParameters;
-  readonly oldNames: readonly OldTokenField[];
+  baseUrl: field('base_url', { vault: SAME }),
 };
+
+export type Config = Entry<typeof CONFIG_FIELDS> & TokenSettings;
 
 type Call = Context<typeof githubConfig>;
 
 export const CONFIG = 'config';
 
-const EMPTY: Config = {
-  organization: '',
-  organizationId: 0,
-  baseUrl: '',
-  token: NO_PARAMETERS,
-  oldNames: [],
-};
+const EMPTY: Config = { ...defaultsOf(CONFIG_FIELDS), token: NO_PARAMETERS, oldNames: [] };
 
 export function getConfig(view: ReadTx): Promise<Config | undefined> {
   return getJson<Config>(view, CONFIG);
@@ -49,15 +46,7 @@ export const configRoute = route(githubConfig, {
   read: async ({ view }) => {
     const config = await getConfig(view);
     if (config === undefined) return {};
-    return {
-      data: {
-        organization: config.organization,
-        organization_id: config.organizationId,
-        base_url: config.baseUrl,
-        ...shownTokenFields(config.token),
-        ...shownOldNames(config.oldNames, config.token),
-      },
-    };
+    return { data: { ...shownFields(CONFIG_FIELDS, config), ...shownTokenSettings(config) } };
   },
   update: withExternalCall({
     async tryLocal(call: Call) {

@@ -1,37 +1,41 @@
 /** The configuration as it is stored: `config` in the mount's own storage. It defines whose tokens are accepted. */
 
+import { jwtConfig } from '@holdfast/api/endpoints/jwt';
+import { badRequest } from '../../../base/refusal.ts';
+import { computed, type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
-import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { baseUrl } from '../jose/base-url.ts';
+import { objectFields } from '../jose/fetch.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import type { DocumentSource } from '../jose/published.ts';
+import { shownProvider } from './provider.ts';
 
-export type Config = {
-  readonly discoveryUrl: string;
-  readonly discoveryCaPem: string;
-  readonly clientId: string;
-  /** Secret: never shown. */
-  readonly clientSecret: string;
-  readonly responseMode: string;
-  readonly responseTypes: readonly string[];
-  readonly jwksUrl: string;
-  readonly jwksCaPem: string;
-  readonly jwksPairs: readonly JwksPair[];
-  readonly publicKeys: readonly string[];
+const field = rowsOf(jwtConfig.fields);
+
+export const CONFIG_FIELDS = {
+  discoveryUrl: field('oidc_discovery_url', { vault: SAME }),
+  discoveryCaPem: field('oidc_discovery_ca_pem', { vault: SAME }),
+  clientId: field('oidc_client_id', { vault: SAME }),
+  clientSecret: field('oidc_client_secret', { vault: SAME }),
+  responseMode: field('oidc_response_mode', { vault: SAME }),
+  responseTypes: field('oidc_response_types', { vault: SAME }),
+  jwksUrl: field('jwks_url', { vault: SAME }),
+  jwksCaPem: field('jwks_ca_pem', { vault: SAME }),
+  jwksPairs: field('jwks_pairs', { default: [], parse: pairsOf }),
+  publicKeys: field('jwt_validation_pubkeys', { vault: SAME }),
   /** Empty allows every algorithm, but only RS256 for browser logins. */
-  readonly algorithms: readonly string[];
-  readonly boundIssuer: string;
-  readonly defaultRole: string;
-  readonly providerConfig: Json;
-  /**
-   * Set if `providerConfig` makes logins query the issuer's user directory (Entra ID or Google Workspace). Older servers cannot,
-   * and the check for features that need a newer version looks for this field.
-   */
-  readonly usesDirectory?: true;
-  readonly namespaceInState: boolean;
+  algorithms: field('jwt_supported_algs', { vault: SAME }),
+  boundIssuer: field('bound_issuer', { vault: SAME }),
+  defaultRole: field('default_role', { vault: SAME, parse: (name) => name.toLowerCase() }),
+  providerConfig: field('provider_config', { vault: SAME, show: shownProvider }),
+  /** Set if `providerConfig` makes logins query the issuer's user directory (Entra ID or Google Workspace). */
+  usesDirectory: computed<true | undefined>(),
+  namespaceInState: field('namespace_in_state', { vault: SAME, default: true }),
 };
+
+export type Config = Entry<typeof CONFIG_FIELDS>;
 
 export type JwksPair = { readonly jwks_url: string; readonly jwks_ca_pem: string };
 
@@ -78,4 +82,14 @@ function pageAt(instance: MountInstance, url: string, caPem: string): DocumentSo
 /** Whether the mount is configured for browser logins. */
 export function hasBrowserLogins({ discoveryUrl, clientId, clientSecret }: Config): boolean {
   return discoveryUrl !== '' && clientId !== '' && clientSecret !== '';
+}
+
+function pairsOf(given: unknown): readonly JwksPair[] {
+  const pairs = Array.isArray(given) ? given.map(objectFields) : [{}];
+  return pairs.map(({ jwks_url: url, jwks_ca_pem: caPem = '' }) => {
+    if (typeof url === 'string' && typeof caPem === 'string') return { jwks_url: url, jwks_ca_pem: caPem };
+    throw badRequest(
+      'invalid jwks_pairs: jwks_pairs must be provided as a list of json objects with the fields jwks_url and jwks_ca_pem',
+    );
+  });
 }

@@ -6,30 +6,24 @@ import { redactedUrl } from '../../../base/outside.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
-import { objectFields, reasonOf } from '../jose/fetch.ts';
+import { reasonOf } from '../jose/fetch.ts';
 import { checkKeySet } from '../jose/key-set.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import { ALGORITHMS } from '../jose/signed-token.ts';
 import { staticKeys } from '../jose/static-keys.ts';
-import { type Config, getConfig, type JwksPair, keySourceOf, putConfig } from './config.ts';
+import { CONFIG_FIELDS, type Config, getConfig, keySourceOf, putConfig } from './config.ts';
 import { serviceAccountKey } from './directory/google-token.ts';
 import { discoverNow } from './discovery.ts';
-import {
-  checkProvider,
-  checkSwitches,
-  providerWarnings,
-  shownProvider,
-  usesDirectory,
-  workspaceOf,
-} from './provider.ts';
+import { checkProvider, checkSwitches, providerWarnings, usesDirectory, workspaceOf } from './provider.ts';
 
 type Call = Context<typeof jwtConfig>;
 
 export const configRoute = route(jwtConfig, {
   read: async ({ view }) => {
     const config = await getConfig(view);
-    return config === undefined ? {} : { data: shown(config) };
+    return config === undefined ? {} : { data: shownFields(CONFIG_FIELDS, config) };
   },
   update: withExternalCall({ prepare: prepareWrite, call: checkIssuer, handle }),
 });
@@ -83,35 +77,9 @@ async function handle({ view, fields, isConversion }: Call): Promise<Response> {
   ]);
 }
 
-function configOf(given: Call['fields']): Config {
-  return {
-    discoveryUrl: given.oidc_discovery_url ?? '',
-    discoveryCaPem: given.oidc_discovery_ca_pem ?? '',
-    clientId: given.oidc_client_id ?? '',
-    clientSecret: given.oidc_client_secret ?? '',
-    responseMode: given.oidc_response_mode ?? '',
-    responseTypes: given.oidc_response_types ?? [],
-    jwksUrl: given.jwks_url ?? '',
-    jwksCaPem: given.jwks_ca_pem ?? '',
-    jwksPairs: pairsOf(given.jwks_pairs ?? []),
-    publicKeys: given.jwt_validation_pubkeys ?? [],
-    algorithms: given.jwt_supported_algs ?? [],
-    boundIssuer: given.bound_issuer ?? '',
-    defaultRole: (given.default_role ?? '').toLowerCase(),
-    providerConfig: given.provider_config ?? {},
-    ...(usesDirectory(given.provider_config ?? {}) && { usesDirectory: true }),
-    namespaceInState: true,
-  };
-}
-
-function pairsOf(given: unknown): readonly JwksPair[] {
-  const pairs = Array.isArray(given) ? given.map(objectFields) : [{}];
-  return pairs.map(({ jwks_url: url, jwks_ca_pem: caPem = '' }) => {
-    if (typeof url === 'string' && typeof caPem === 'string') return { jwks_url: url, jwks_ca_pem: caPem };
-    throw badRequest(
-      'invalid jwks_pairs: jwks_pairs must be provided as a list of json objects with the fields jwks_url and jwks_ca_pem',
-    );
-  });
+function configOf(fields: Call['fields']): Config {
+  const config = withGiven(CONFIG_FIELDS, undefined, { fields });
+  return { ...config, usesDirectory: usesDirectory(config.providerConfig) || undefined };
 }
 
 /** Throws Refusal 400 with Vault's message for incompatible settings. */
@@ -169,23 +137,4 @@ function checkResponse({ responseTypes, responseMode }: Config): void {
   if (responseMode !== 'form_post' && responseTypes.includes('id_token')) {
     throw badRequest('query response_mode may not be used with an id_token response_type');
   }
-}
-
-function shown(config: Config): Readonly<Record<string, unknown>> {
-  return {
-    oidc_discovery_url: config.discoveryUrl,
-    oidc_discovery_ca_pem: config.discoveryCaPem,
-    oidc_client_id: config.clientId,
-    oidc_response_mode: config.responseMode,
-    oidc_response_types: config.responseTypes,
-    default_role: config.defaultRole,
-    jwt_validation_pubkeys: config.publicKeys,
-    jwt_supported_algs: config.algorithms,
-    jwks_url: config.jwksUrl,
-    jwks_pairs: config.jwksPairs,
-    jwks_ca_pem: config.jwksCaPem,
-    bound_issuer: config.boundIssuer,
-    provider_config: shownProvider(config.providerConfig),
-    namespace_in_state: config.namespaceInState,
-  };
 }

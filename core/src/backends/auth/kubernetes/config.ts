@@ -4,6 +4,7 @@ import { pastedText } from '@holdfast/api/text';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { type Entry, rowsOf, SAME, shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { announceAddress, httpDestinations } from '../../../model/logical/new-address.ts';
 import { type Response, warned } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -11,17 +12,20 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import { staticKeys } from '../jose/static-keys.ts';
 
-export type Config = {
-  readonly host: string;
-  readonly caCert: string;
-  /** Secret: never shown. */
-  readonly reviewerJwt: string;
-  readonly pemKeys: readonly string[];
-  readonly issuer: string;
-  readonly disableIssuerValidation: boolean;
-  readonly disableLocal: boolean;
-  readonly annotationsAsMetadata: boolean;
+const field = rowsOf(kubernetesConfig.fields);
+
+export const CONFIG_FIELDS = {
+  host: field('kubernetes_host', { vault: 'host' }),
+  caCert: field('kubernetes_ca_cert', { vault: 'ca_cert' }),
+  reviewerJwt: field('token_reviewer_jwt', { vault: SAME, parse: (jwt) => pastedText(jwt) }),
+  pemKeys: field('pem_keys', { vault: SAME }),
+  issuer: field('issuer', { vault: SAME }),
+  disableIssuerValidation: field('disable_iss_validation', { vault: SAME }),
+  disableLocal: field('disable_local_ca_jwt', { vault: SAME }),
+  annotationsAsMetadata: field('use_annotations_as_alias_metadata', { vault: SAME }),
 };
+
+export type Config = Entry<typeof CONFIG_FIELDS>;
 
 type Call = Context<typeof kubernetesConfig>;
 
@@ -39,16 +43,7 @@ export const configRoute = route(kubernetesConfig, {
     const config = await getConfig(view);
     if (config === undefined) return {};
     return {
-      data: {
-        kubernetes_host: config.host,
-        kubernetes_ca_cert: config.caCert,
-        pem_keys: config.pemKeys,
-        issuer: config.issuer,
-        disable_iss_validation: config.disableIssuerValidation,
-        disable_local_ca_jwt: config.disableLocal,
-        token_reviewer_jwt_set: config.reviewerJwt !== '',
-        use_annotations_as_alias_metadata: config.annotationsAsMetadata,
-      },
+      data: { ...shownFields(CONFIG_FIELDS, config), token_reviewer_jwt_set: config.reviewerJwt !== '' },
     };
   },
   update: withExternalCall({
@@ -96,7 +91,8 @@ async function store(call: Call, { sendsPodToken, podCa }: Pod): Promise<Respons
 
 /** Builds the configuration from a request. Throws Refusal 400 for invalid settings. */
 function configOf({ fields, env, instance }: Call): Config {
-  const { kubernetes_host: host = '', kubernetes_ca_cert: caCert = '', pem_keys: pemKeys = [] } = fields;
+  const config = withGiven(CONFIG_FIELDS, undefined, { fields });
+  const { host, caCert, pemKeys } = config;
   if (host.trim() === '') throw badRequest('no host provided');
   if (caCert.trim() !== '' && certificatesIn(instance, caCert) === undefined) {
     throw badRequest('The provided CA PEM data contains no valid certificates');
@@ -105,16 +101,7 @@ function configOf({ fields, env, instance }: Call): Config {
   if (keys === undefined || keys.some(({ kind }) => kind === 'ed25519')) {
     throw badRequest('data does not contain any valid RSA or ECDSA public keys');
   }
-  return {
-    host,
-    caCert,
-    reviewerJwt: pastedText(fields.token_reviewer_jwt ?? ''),
-    pemKeys,
-    issuer: fields.issuer ?? '',
-    disableIssuerValidation: fields.disable_iss_validation,
-    disableLocal: fields.disable_local_ca_jwt,
-    annotationsAsMetadata: fields.use_annotations_as_alias_metadata,
-  };
+  return config;
 }
 
 /** As in Vault, a server that is to use its pod's CA certificates must be running in a pod. */

@@ -1,19 +1,26 @@
 /** A role as it is stored: `role/<name>` in the mount's own storage. */
+import { kubernetesRole } from '@holdfast/api/endpoints/kubernetes';
+import { badRequest } from '../../../base/refusal.ts';
+import { type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import type { OldTokenField } from '../old-token-fields.ts';
-import type { TokenParameters } from '../token-parameters.ts';
+import type { TokenSettings } from '../old-token-fields.ts';
 
-export type Role = {
-  readonly names: readonly string[];
-  /** Null if it was never set, as clients read it back. */
-  readonly namespaces: readonly string[] | null;
-  readonly namespaceSelector: string;
-  readonly audience: string;
-  readonly aliasNameSource: 'serviceaccount_uid' | 'serviceaccount_name';
-  readonly token: TokenParameters;
-  readonly oldNames: readonly OldTokenField[];
+const field = rowsOf(kubernetesRole.fields);
+
+export const ROLE_FIELDS = {
+  names: field('bound_service_account_names', { vault: SAME }),
+  namespaces: field('bound_service_account_namespaces', { vault: SAME, default: null }),
+  namespaceSelector: field('bound_service_account_namespace_selector', { vault: SAME }),
+  audience: field('audience', { vault: SAME, show: (audience) => audience || undefined }),
+  aliasNameSource: field('alias_name_source', {
+    vault: SAME,
+    default: 'serviceaccount_uid',
+    parse: sourceOf,
+  }),
 };
+
+export type Role = Entry<typeof ROLE_FIELDS> & TokenSettings;
 
 export const ROLES = 'role/';
 
@@ -24,4 +31,9 @@ export function getRole(view: ReadTx, name: string): Promise<Role | undefined> {
 
 export function putRole(view: Tx, name: string, role: Role): void {
   putJson(view, ROLES + name, role);
+}
+
+function sourceOf(given: string): 'serviceaccount_uid' | 'serviceaccount_name' {
+  if (given === 'serviceaccount_uid' || given === 'serviceaccount_name') return given;
+  throw badRequest('invalid alias_name_source, must be one of: serviceaccount_uid, serviceaccount_name');
 }

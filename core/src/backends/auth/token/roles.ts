@@ -1,20 +1,21 @@
 /** auth/token/roles: the rules under which tokens are created. */
 
 import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
-import { isTokenRange, shortRange } from '../../../base/cidr.ts';
+import { isTokenRange } from '../../../base/cidr.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { listResponse, pageOf } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
-import { sanitizePolicies } from '../../../model/tokens/policies.ts';
-import { deleteRole, getRole, listRoles, NEW_ROLE, putRole, type TokenRole } from './role.ts';
+import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { deleteRole, getRole, listRoles, NEW_ROLE, putRole, ROLE_FIELDS, type TokenRole } from './role.ts';
 
 type Call = Context<typeof tokenRole>;
 
 const PATH_SUFFIX = /\w[\w.-]+\w/;
-const TYPES: readonly TokenRole['type'][] = ['service', 'batch', 'default-service', 'default-batch'];
+/** The deprecated name of each field that now begins with `token_`, and its empty value. */
+const OLD_NAMES = { period: 0, bound_cidrs: [], explicit_max_ttl: 0 };
 
 async function list(call: Context<typeof tokenRoles>): Promise<Response> {
   return listResponse(await listRoles(call.tx, pageOf(call.fields)));
@@ -23,28 +24,7 @@ async function list(call: Context<typeof tokenRoles>): Promise<Response> {
 async function read(call: Call): Promise<Response> {
   const role = await getRole(call.tx, call.fields.role_name);
   if (role === undefined) throw notFound();
-  return {
-    data: {
-      period: seconds(role.old.periodMs),
-      token_period: seconds(role.periodMs),
-      explicit_max_ttl: seconds(role.old.explicitMaxTtlMs),
-      token_explicit_max_ttl: seconds(role.explicitMaxTtlMs),
-      disallowed_policies: role.disallowedPolicies,
-      allowed_policies: role.allowedPolicies,
-      disallowed_policies_glob: role.disallowedPoliciesGlob,
-      allowed_policies_glob: role.allowedPoliciesGlob,
-      name: role.name,
-      orphan: role.orphan,
-      path_suffix: role.pathSuffix,
-      renewable: role.renewable,
-      token_type: role.type,
-      allowed_entity_aliases: role.allowedEntityAliases.length > 0 ? role.allowedEntityAliases : null,
-      token_no_default_policy: role.noDefaultPolicy,
-      ...(role.boundCidrs.length > 0 && { token_bound_cidrs: role.boundCidrs.map(shortRange) }),
-      ...(role.old.boundCidrs.length > 0 && { bound_cidrs: role.old.boundCidrs.map(shortRange) }),
-      ...(role.numUses > 0 && { token_num_uses: role.numUses }),
-    },
-  };
+  return { data: { name: role.name, ...shownFields(ROLE_FIELDS, role) } };
 }
 
 async function write(call: Call): Promise<Response> {
@@ -59,25 +39,11 @@ async function write(call: Call): Promise<Response> {
   if (pathSuffix.includes('..')) {
     throw badRequest('error registering path suffix: path cannot contain parent references');
   }
-  const times = fieldsWithOldNames(call, before);
-  const after: TokenRole = {
-    ...before,
-    ...times.values,
-    pathSuffix,
-    orphan: given.has('orphan') ? fields.orphan : before.orphan,
-    renewable: given.has('renewable') ? fields.renewable : before.renewable,
-    allowedPolicies: policiesOr(fields.allowed_policies, before.allowedPolicies),
-    allowedPoliciesGlob: policiesOr(fields.allowed_policies_glob, before.allowedPoliciesGlob),
-    disallowedPolicies: namesOr(fields.disallowed_policies, before.disallowedPolicies),
-    disallowedPoliciesGlob: namesOr(fields.disallowed_policies_glob, before.disallowedPoliciesGlob),
-    allowedEntityAliases: namesOr(fields.allowed_entity_aliases, before.allowedEntityAliases),
-    type: typeOf(fields.token_type, before.type),
-    numUses: fields.token_num_uses ?? before.numUses,
-    noDefaultPolicy: fields.token_no_default_policy ?? before.noDefaultPolicy,
-  };
+  const current = withCurrentNames(call);
+  const after: TokenRole = { ...before, ...withGiven(ROLE_FIELDS, before, current) };
   checkRole(after);
   await putRole(tx, after);
-  const warnings = [...times.warnings, ...maxTtlWarning(after.explicitMaxTtlMs, call.maxLeaseTtlMs)];
+  const warnings = [...current.warnings, ...maxTtlWarning(after.explicitMaxTtlMs, call.maxLeaseTtlMs)];
   return warnedWith200(warnings);
 }
 
@@ -86,63 +52,22 @@ async function remove(call: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-/** Reads the durations and CIDR ranges, each under its current or deprecated name; the current name wins. */
-function fieldsWithOldNames(
-  { fields }: Call,
-  before: TokenRole,
-): {
-  readonly values: Pick<TokenRole, 'periodMs' | 'explicitMaxTtlMs' | 'boundCidrs' | 'old'>;
-  readonly warnings: readonly string[];
-} {
+/** Returns the given fields. A deprecated name also sets the current one, and a current name empties the deprecated one. */
+function withCurrentNames(call: Call): { readonly fields: Json; readonly warnings: readonly string[] } {
+  const fields: Record<string, unknown> = Object.fromEntries(
+    Object.entries(call.fields).filter(([name]) => call.given.has(name)),
+  );
   const warnings: string[] = [];
-  const choose = <T>(
-    newName: string,
-    oldName: string,
-    pair: readonly [T | undefined, T | undefined],
-    stored: readonly [T, T],
-    none: T,
-  ): readonly [T, T] => {
-    const [now, old] = pair;
-    if (now !== undefined) {
-      if (old !== undefined) {
-        warnings.push(
-          `Both '${newName}' and deprecated '${oldName}' value supplied, ignoring the deprecated value`,
-        );
-      }
-      return [now, none];
-    }
-    return old === undefined ? stored : [old, old];
-  };
-  const period = choose(
-    'token_period',
-    'period',
-    [fields.token_period, fields.period],
-    [before.periodMs, before.old.periodMs],
-    0,
-  );
-  const cidrs = choose(
-    'token_bound_cidrs',
-    'bound_cidrs',
-    [fields.token_bound_cidrs, fields.bound_cidrs],
-    [before.boundCidrs, before.old.boundCidrs],
-    [],
-  );
-  const max = choose(
-    'token_explicit_max_ttl',
-    'explicit_max_ttl',
-    [fields.token_explicit_max_ttl, fields.explicit_max_ttl],
-    [before.explicitMaxTtlMs, before.old.explicitMaxTtlMs],
-    0,
-  );
-  return {
-    values: {
-      periodMs: period[0],
-      boundCidrs: cidrs[0],
-      explicitMaxTtlMs: max[0],
-      old: { periodMs: period[1], boundCidrs: cidrs[1], explicitMaxTtlMs: max[1] },
-    },
-    warnings,
-  };
+  for (const [old, empty] of Object.entries(OLD_NAMES)) {
+    const current = `token_${old}`;
+    if (call.given.has(current) && call.given.has(old))
+      warnings.push(
+        `Both '${current}' and deprecated '${old}' value supplied, ignoring the deprecated value`,
+      );
+    if (call.given.has(current)) fields[old] = empty;
+    else fields[current] = fields[old];
+  }
+  return { fields, warnings };
 }
 
 function checkRole(role: TokenRole): void {
@@ -167,22 +92,6 @@ function maxTtlWarning(explicitMaxTtlMs: number, maxLeaseTtlMs: number): readonl
       `${seconds(maxLeaseTtlMs)} seconds; until this is fixed attempting to create tokens against this role ` +
       'will result in an error',
   ];
-}
-
-function typeOf(given: string | undefined, stored: TokenRole['type']): TokenRole['type'] {
-  if (given === undefined) return stored;
-  const type = TYPES.find((known) => known === given);
-  if (type === undefined) throw badRequest(`invalid 'token_type' value "${given}"`);
-  return type;
-}
-
-function policiesOr(given: readonly string[] | undefined, stored: readonly string[]): readonly string[] {
-  return given === undefined ? stored : sanitizePolicies(given, false);
-}
-
-function namesOr(given: readonly string[] | undefined, stored: readonly string[]): readonly string[] {
-  if (given === undefined) return stored;
-  return [...new Set(given.map((name) => name.trim().toLowerCase()))].filter((name) => name !== '').sort();
 }
 
 export const rolesRoute = route(tokenRoles, { list });

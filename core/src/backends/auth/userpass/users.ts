@@ -11,8 +11,8 @@ import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { oldNamesAfter, shownOldNames } from '../old-token-fields.ts';
-import { NO_PARAMETERS, shownTokenFields, withTokenFields } from '../token-parameters.ts';
+import { oldNamesAfter, shownTokenSettings } from '../old-token-fields.ts';
+import { NO_PARAMETERS, withTokenFields } from '../token-parameters.ts';
 import {
   checkNewName,
   type GivenPassword,
@@ -39,7 +39,7 @@ export const userRoute = route(
 async function read({ view, fields }: Call): Promise<Response> {
   const user = await getUser(view, userName(fields.username));
   if (user === undefined) return {};
-  return { data: { ...shownTokenFields(user.token), ...shownOldNames(user.legacy, user.token) } };
+  return { data: shownTokenSettings({ token: user.token, oldNames: user.legacy }) };
 }
 
 async function prepareWrite({ fields }: Call): Promise<GivenPassword | undefined> {

@@ -4,27 +4,34 @@
  * account.
  */
 
+import { awsRootConfig } from '@holdfast/api/endpoints/aws';
 import { sameJson } from '../../../base/json.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
+import { computed, defaultsOf, type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { isSplit } from '../../../model/mounts/split-view.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { getRootKey, hasOwnKey, NO_ROOT_KEY, type RootKey } from '../../accounts/aws-root-key.ts';
 import type { Schedule } from '../../accounts/schedule.ts';
+import { NEVER } from '../../accounts/schedule.ts';
 import { hasUsers } from '../../accounts/serials.ts';
 
-/** The stored settings. An empty string means the default. */
-export type Settings = {
-  readonly region: string;
-  readonly iamEndpoint: string;
-  readonly stsEndpoint: string;
-  readonly stsRegion: string;
-  readonly stsFallbacks: readonly { readonly endpoint: string; readonly region: string }[];
-  readonly retriesMax: number;
-  readonly usernameTemplate: string;
-  readonly schedule: Schedule;
-  readonly isScheduleDisabled: boolean;
+const field = rowsOf(awsRootConfig.fields);
+
+/** An empty string means the default. */
+export const SETTINGS_FIELDS = {
+  region: field('region', { vault: SAME }),
+  iamEndpoint: field('iam_endpoint', { vault: SAME }),
+  stsEndpoint: field('sts_endpoint', { vault: SAME }),
+  stsRegion: field('sts_region', { vault: SAME }),
+  stsFallbacks: computed<readonly { readonly endpoint: string; readonly region: string }[]>(),
+  retriesMax: field('max_retries', { vault: SAME, default: -1 }),
+  usernameTemplate: field('username_template', {}),
+  schedule: computed<Schedule>(),
+  isScheduleDisabled: field('disable_automated_rotation', {}),
 };
+
+export type Settings = Entry<typeof SETTINGS_FIELDS>;
 
 export type Account = { readonly settings: Settings; readonly root: RootKey };
 
@@ -35,11 +42,7 @@ export const KEPT = 'kept-account';
 export const CONNECTION = 'iam';
 
 export const UNCONFIGURED: Account = {
-  settings: {
-    ...{ region: '', iamEndpoint: '', stsEndpoint: '', stsRegion: '', stsFallbacks: [] },
-    ...{ retriesMax: -1, usernameTemplate: '', isScheduleDisabled: false },
-    schedule: { periodMs: 0, cron: '', windowMs: 0, since: 0 },
-  },
+  settings: { ...defaultsOf(SETTINGS_FIELDS), stsFallbacks: [], schedule: NEVER },
   root: NO_ROOT_KEY,
 };
 

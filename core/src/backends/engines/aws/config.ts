@@ -4,6 +4,7 @@ import { awsRootConfig } from '@holdfast/api/endpoints/aws';
 import { isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -12,7 +13,7 @@ import { awsAddressChange } from '../../accounts/aws-address-change.ts';
 import { changedKeys, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
 import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
 import { changedSchedule, seconds } from '../../accounts/schedule.ts';
-import { findAccount, SETTINGS, type Settings, UNCONFIGURED } from './account.ts';
+import { findAccount, SETTINGS, SETTINGS_FIELDS, type Settings, UNCONFIGURED } from './account.ts';
 import { checkSize } from './entry.ts';
 import { checkTemplate, templateOf } from './names.ts';
 import { isScheduled } from './root-rotation.ts';
@@ -73,15 +74,9 @@ async function changedSettings(call: Call, old: Settings): Promise<Settings> {
       throw badRequest(`${name} must be an AWS region like us-east-1`);
   }
   return {
-    region: fields.region ?? old.region,
-    iamEndpoint: fields.iam_endpoint ?? old.iamEndpoint,
-    stsEndpoint: fields.sts_endpoint ?? old.stsEndpoint,
-    stsRegion: fields.sts_region ?? old.stsRegion,
+    ...withGiven(SETTINGS_FIELDS, old, call),
     stsFallbacks: endpoints.map((endpoint, at) => ({ endpoint, region: regions[at] ?? '' })),
-    retriesMax: fields.max_retries ?? old.retriesMax,
-    usernameTemplate: fields.username_template ?? old.usernameTemplate,
     schedule: await changedSchedule(call, fields, old.schedule),
-    isScheduleDisabled: fields.disable_automated_rotation ?? old.isScheduleDisabled,
   };
 }
 
@@ -93,21 +88,16 @@ async function read({ view }: Call): Promise<Response> {
   return {
     data: {
       access_key: root.keys.accessKeyId,
-      disable_automated_rotation: settings.isScheduleDisabled,
-      iam_endpoint: settings.iamEndpoint,
+      ...shownFields(SETTINGS_FIELDS, settings),
       identity_token_audience: '',
       identity_token_ttl: 0,
-      max_retries: settings.retriesMax,
-      region: settings.region,
       role_arn: '',
       rotation_period: seconds(settings.schedule.periodMs),
       rotation_policy: '',
       rotation_schedule: settings.schedule.cron,
       rotation_window: seconds(settings.schedule.windowMs),
-      sts_endpoint: settings.stsEndpoint,
       sts_fallback_endpoints: settings.stsFallbacks.map(({ endpoint }) => endpoint),
       sts_fallback_regions: settings.stsFallbacks.map(({ region }) => region),
-      sts_region: settings.stsRegion,
       username_template: templateOf(settings),
     },
     warnings: [

@@ -1,11 +1,32 @@
 /** A role as it is stored, and the rules that it has to meet. */
-import type { Fields } from '@holdfast/api';
-import { AWS_CREDENTIAL_TYPES, type awsRole } from '@holdfast/api/endpoints/aws';
+import { AWS_CREDENTIAL_TYPES, awsRole } from '@holdfast/api/endpoints/aws';
+import { type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
-/** A role, with the API's field names; durations are in ms. A field that was never given is absent. */
-export type Role = Partial<Omit<Fields<typeof awsRole>, 'name' | 'credential_type' | 'policy' | 'arn'>> & {
+const field = rowsOf(awsRole.fields);
+const TEXT = { vault: SAME, optional: true, default: '' } as const;
+// No write stores the null, so the role's type must not include it.
+const ITEMS = { ...TEXT, default: null as unknown };
+const TTL = { ...TEXT, default: 0 };
+
+/** A field that was never given is absent, and only a read shows its default. A write adds fields at the end. */
+export const ROLE_FIELDS = {
+  policy_document: field('policy_document', TEXT),
+  user_path: field('user_path', TEXT),
+  permissions_boundary_arn: field('permissions_boundary_arn', TEXT),
+  external_id: field('external_id', TEXT),
+  mfa_serial_number: field('mfa_serial_number', TEXT),
+  policy_arns: field('policy_arns', ITEMS),
+  role_arns: field('role_arns', ITEMS),
+  iam_groups: field('iam_groups', ITEMS),
+  iam_tags: field('iam_tags', ITEMS),
+  session_tags: field('session_tags', ITEMS),
+  default_sts_ttl: field('default_sts_ttl', TTL),
+  max_sts_ttl: field('max_sts_ttl', TTL),
+};
+
+export type Role = Entry<typeof ROLE_FIELDS> & {
   /** The credential types. There is one, except for a role written with the deprecated `policy`. */
   readonly types: readonly string[];
   /** Marks a converted legacy role until it is next written: only creds/ issues its users, and only sts/ its sessions. */

@@ -4,13 +4,14 @@ import { awsRole, awsRoles } from '@holdfast/api/endpoints/aws';
 import { badRequest, errorList, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import { checkName, checkSize } from './entry.ts';
 import { prepareSearch } from './lost-users.ts';
 import { compactPolicy } from './policies.ts';
-import { getRole, mfaError, putRole, ROLES, type Role, validationErrors } from './role.ts';
+import { getRole, mfaError, putRole, ROLE_FIELDS, ROLES, type Role, validationErrors } from './role.ts';
 
 type Call = Context<typeof awsRole>;
 
@@ -84,23 +85,7 @@ function refuse(reason: string, given: string): never {
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, fields.name);
   if (role === undefined) throw notFound();
-  return {
-    data: {
-      credential_type: role.types.join(','),
-      default_sts_ttl: seconds(role.default_sts_ttl ?? 0),
-      external_id: role.external_id ?? '',
-      iam_groups: role.iam_groups ?? null,
-      iam_tags: role.iam_tags ?? null,
-      max_sts_ttl: seconds(role.max_sts_ttl ?? 0),
-      mfa_serial_number: role.mfa_serial_number ?? '',
-      permissions_boundary_arn: role.permissions_boundary_arn ?? '',
-      policy_arns: role.policy_arns ?? null,
-      policy_document: role.policy_document ?? '',
-      role_arns: role.role_arns ?? null,
-      session_tags: role.session_tags ?? null,
-      user_path: role.user_path ?? '',
-    },
-  };
+  return { data: { credential_type: role.types.join(','), ...shownFields(ROLE_FIELDS, role, seconds) } };
 }
 
 export const roleRoutes = [

@@ -1,6 +1,8 @@
 /** Dynamic and static roles as they are stored. The two kinds share one set of names. */
 
+import { databaseRole } from '@holdfast/api/endpoints/database';
 import { badRequest } from '../../../base/refusal.ts';
+import { computed, type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { Schedule } from '../../accounts/schedule.ts';
@@ -10,15 +12,21 @@ import { type Credential, checkCredential, unsupportedCredential } from './crede
 
 type AnyRole = { readonly name: string; readonly connection: string; readonly credential: Credential };
 
-export type Role = AnyRole & {
-  readonly creation: readonly string[];
-  readonly revocation: readonly string[];
-  readonly renewal: readonly string[];
-  readonly rollback: readonly string[];
+const field = rowsOf(databaseRole.fields);
+
+export const ROLE_FIELDS = {
+  connection: field('db_name', { vault: SAME }),
+  credential: computed<Credential>(),
+  creation: field('creation_statements', {}),
+  revocation: field('revocation_statements', { parse: (list): readonly string[] => list.filter(Boolean) }),
+  renewal: field('renew_statements', {}),
+  rollback: field('rollback_statements', {}),
   /** 0 uses the mount's. */
-  readonly ttlMs: number;
-  readonly maxTtlMs: number;
+  ttlMs: field('default_ttl', { vault: SAME }),
+  maxTtlMs: field('max_ttl', { vault: SAME }),
 };
+
+export type Role = Entry<typeof ROLE_FIELDS> & { readonly name: string };
 
 export type StaticRole = AnyRole & {
   readonly username: string;

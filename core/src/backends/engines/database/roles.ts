@@ -4,6 +4,7 @@ import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -13,7 +14,7 @@ import { getConnection } from './connection.ts';
 import { changedCredential, shownCredential } from './credential.ts';
 import { checkPlaceholders, PLACEHOLDERS } from './dialects/statements.ts';
 import { checkEntry } from './entry.ts';
-import { getRole, getStaticRole, ROLES, type Role, refuseDuplicateName } from './role.ts';
+import { getRole, getStaticRole, ROLE_FIELDS, ROLES, type Role, refuseDuplicateName } from './role.ts';
 
 type Call = Context<typeof databaseRole>;
 
@@ -22,18 +23,8 @@ async function update(call: Call): Promise<Response> {
   const { name } = fields;
   refuseDuplicateName(await getStaticRole(view, name));
   const old = await getRole(view, name);
-  const role: Role = {
-    name,
-    connection: fields.db_name ?? old?.connection ?? '',
-    credential: changedCredential(env, fields, old?.credential),
-    creation: fields.creation_statements ?? old?.creation ?? [],
-    revocation:
-      fields.revocation_statements?.filter((statement) => statement !== '') ?? old?.revocation ?? [],
-    renewal: fields.renew_statements ?? old?.renewal ?? [],
-    rollback: fields.rollback_statements ?? old?.rollback ?? [],
-    ttlMs: fields.default_ttl ?? old?.ttlMs ?? 0,
-    maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
-  };
+  const credential = changedCredential(env, fields, old?.credential);
+  const role: Role = { name, ...withGiven(ROLE_FIELDS, old, call), credential };
   if (role.connection === '') throw badRequest('database name is required');
   checkDuration('default_ttl', role.ttlMs);
   checkDuration('max_ttl', role.maxTtlMs);
@@ -66,18 +57,7 @@ async function update(call: Call): Promise<Response> {
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, fields.name);
   if (role === undefined) throw notFound();
-  return {
-    data: {
-      creation_statements: role.creation,
-      ...shownCredential(role.credential),
-      db_name: role.connection,
-      default_ttl: seconds(role.ttlMs),
-      max_ttl: seconds(role.maxTtlMs),
-      renew_statements: role.renewal,
-      revocation_statements: role.revocation,
-      rollback_statements: role.rollback,
-    },
-  };
+  return { data: { ...shownFields(ROLE_FIELDS, role, seconds), ...shownCredential(role.credential) } };
 }
 
 async function remove({ view, fields }: Call): Promise<Response> {

@@ -17,7 +17,7 @@ import { pathLengthLeft } from './issuer-limits.ts';
 import { isVisibleAscii } from './naming.ts';
 import { checkSignatureBits } from './new-key.ts';
 import { checkUsageNames, keyUsagesNamed, openRole, type Role } from './role.ts';
-import { type Call, checkCount, warningsOf, withGiven } from './settings.ts';
+import { type Call, checkCount, warningsOf, withRequested } from './settings.ts';
 import { NO_URLS, urlProfile } from './urls.ts';
 
 type AuthorityCall = Call<typeof pkiGenerateRoot | typeof pkiSignIntermediate>;
@@ -33,7 +33,7 @@ export function authorityRole(call: AuthorityCall | Call<typeof pkiGenerateInter
   const open = openRole();
   return {
     ...open,
-    ...withGiven({ ...SUBJECT_FIELDS, ...SIGNATURE_FIELDS, ...BACKDATING_FIELD }, open, call),
+    ...withRequested({ ...SUBJECT_FIELDS, ...SIGNATURE_FIELDS, ...BACKDATING_FIELD }, open, call),
     use_csr_common_name: !call.fields.common_name,
     use_csr_sans: false,
   };

@@ -12,6 +12,7 @@ import { paceOf } from '../../../base/pace.ts';
 import type { Certificate } from '../../../base/x509/certificate.ts';
 import { keyIdOf, type PublicKeyInfo, publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { isSignedByAllowingSha1 } from '../../../base/x509/signature.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import {
   type Catalog,
   changeCatalog,
@@ -27,7 +28,7 @@ import {
   shortHash,
 } from './catalog.ts';
 import { serialHex, withColons } from './encoding.ts';
-import { checkCount, defaultsOf } from './settings.ts';
+import { checkCount } from './settings.ts';
 
 export type Added<T> = { readonly entry: T; readonly isNew: boolean };
 

@@ -28,7 +28,7 @@ import {
 import { type Leaf, type LeafRequest, planLeaf } from './leaf.ts';
 import { checkSignatureBits, type KeyPlan, requestedKey, withNewKey } from './new-key.ts';
 import { checkUsageIds, checkUsageNames, openRole, type Role, requireRole } from './role.ts';
-import { type Call, warningsOf, wholeSeconds, withGiven } from './settings.ts';
+import { type Call, warningsOf, wholeSeconds, withRequested } from './settings.ts';
 import { METADATA_PREFIX } from './stored.ts';
 
 export const issueRoutes: readonly Route[] = [
@@ -60,7 +60,7 @@ async function verbatimRole(call: Call<typeof pkiSignVerbatim>): Promise<Role> {
   } = call.fields.role ? await requireRole(call.view, call.fields.role) : open;
   const role = {
     ...open,
-    ...withGiven({ ...USAGE_FIELDS, ...SIGNATURE_FIELDS }, open, call),
+    ...withRequested({ ...USAGE_FIELDS, ...SIGNATURE_FIELDS }, open, call),
     ttl,
     max_ttl,
     generate_lease,

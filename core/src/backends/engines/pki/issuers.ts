@@ -19,6 +19,7 @@ import { publicKeyInfoOf } from '../../../base/x509/key-info.ts';
 import { algorithmNamed } from '../../../base/x509/signature.ts';
 import { type Route, routes } from '../../../model/logical/context.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
@@ -46,7 +47,7 @@ import { missingListWarnings, outdateListsEverywhere } from './crl-store.ts';
 import { pemOf, withColons } from './encoding.ts';
 import { recordIssuerRevocation } from './revocation.ts';
 import { referenceWarnings } from './role.ts';
-import { type Call, defaultsOf, warningsOf, withGiven } from './settings.ts';
+import { type Call, warningsOf, withRequested } from './settings.ts';
 import { getRevocation, shownRevocation } from './stored.ts';
 import { checkUrls, hasUrls, templateWarning } from './urls.ts';
 
@@ -111,7 +112,7 @@ async function change(call: Call<typeof pkiIssuer>): Promise<Response> {
     request.operation === 'patch'
       ? { ...old.settings, issuer_name: old.name }
       : { ...defaultsOf(ISSUER_SETTINGS), usage: possibleUsages(certificate) };
-  const { issuer_name, ...requested } = withGiven(ISSUER_SETTINGS, before, call);
+  const { issuer_name, ...requested } = withRequested(ISSUER_SETTINGS, before, call);
   if (!ISSUER_SETTINGS.leaf_not_after_behavior.choices.includes(requested.leaf_not_after_behavior)) {
     throw badRequest(
       'Unknown value for field `leaf_not_after_behavior`. Possible values are `always_enforce_err`, `err`, `truncate`, and `permit`.',

@@ -15,10 +15,11 @@ import { PATH_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import type { PublicKeyInfo } from '../../../base/x509/key-info.ts';
 import { isObjectId } from '../../../base/x509/write-values.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { defaultsOf, type Settings } from './settings.ts';
+import type { Settings } from './settings.ts';
 
 export type Role = Settings<typeof ROLE_SETTINGS>;
 

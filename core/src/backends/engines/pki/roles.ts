@@ -25,7 +25,7 @@ import {
   type Role,
   unknownUsages,
 } from './role.ts';
-import { type Call, NAME_LENGTH_MAX, shownSettings, warningsOf, withGiven } from './settings.ts';
+import { type Call, NAME_LENGTH_MAX, shownSettings, warningsOf, withRequested } from './settings.ts';
 
 export const roleRoutes: readonly Route[] = [
   ...routes(pkiRoles, () => ({ list: namesIn(ROLE_PREFIX) })),
@@ -64,7 +64,7 @@ async function write(call: RoleCall, before: Role): Promise<Response> {
     isNewNameTooLong(call, name, await view.get(ROLE_PREFIX + name), NAME_LENGTH_MAX)
   )
     throw badRequest(`the name of a role has up to ${NAME_LENGTH_MAX} characters`);
-  const requested = withGiven(ROLE_SETTINGS, before, call);
+  const requested = withRequested(ROLE_SETTINGS, before, call);
   const role = completed({
     ...requested,
     ...(isReset(request, 'key_usage') && { key_usage: defaultRole().key_usage }),

@@ -1,14 +1,11 @@
-/**
- * Helpers for settings that are defined by an endpoint's field declarations. Roles and configurations are stored under the names
- * of those fields, with durations in ms.
- */
+/** Roles and configurations, whose field tables are their endpoints' field declarations. */
 
-import type { Endpoint, Field, Fields } from '@holdfast/api';
+import type { Endpoint, Field } from '@holdfast/api';
 import { isIdentifier } from '../../../base/identifier.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { parseDuration } from '../../../base/time.ts';
 import type { Context } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { defaultsOf, shownFields, type Values, withGiven } from '../../../model/logical/field-table.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -18,45 +15,25 @@ export type Declared = Readonly<Record<string, Field>>;
 /** The context of a handler that serves all paths of an endpoint. */
 export type Call<Paths extends readonly Endpoint[]> = Context<Paths[number]>;
 
-type Values<D extends Declared> = Fields<Omit<Endpoint, 'fields'> & { readonly fields: D }>;
-export type Settings<D extends Declared> = {
-  readonly [name in keyof Values<D>]: NonNullable<Values<D>[name]>;
-};
+export type Settings<D extends Declared> = Values<D>;
 
-/** Builds settings by computing a value for each declared field. */
-function mapped<D extends Declared>(
-  declared: D,
-  value: (name: string, field: Field) => unknown,
-): Settings<D> {
-  // Each caller gives a value of the type of its field.
-  return Object.fromEntries(
-    Object.entries(declared).map(([name, field]) => [name, value(name, field)]),
-  ) as Settings<D>;
-}
-
-export function defaultsOf<D extends Declared>(declared: D): Settings<D> {
-  return mapped(declared, (_, field) =>
-    field.type === 'duration'
-      ? parseDuration(field.default)
-      : (field.default ?? (field.type === 'list' ? [] : '')),
-  );
-}
-
-/** `before` with the values that the request gave. */
-export function withGiven<D extends Declared>(
+/** Like `withGiven`, but checks the given durations and lists, and drops empty items. */
+export function withRequested<D extends Declared>(
   declared: D,
   before: NoInfer<Settings<D>>,
-  { fields, given }: { readonly fields: Json; readonly given: ReadonlySet<string> },
+  call: { readonly fields: Json; readonly given: ReadonlySet<string> },
 ): Settings<D> {
-  return mapped(declared, (name, { type }) => {
-    if (!given.has(name)) return (before as Json)[name];
-    const value = fields[name];
+  const fields: Record<string, unknown> = {};
+  for (const [name, { type }] of Object.entries(declared)) {
+    if (!call.given.has(name)) continue;
+    const value = call.fields[name];
     if (type === 'duration') checkDuration(name, Number(value));
     // Terraform sends [""] for no usages, and expects to read it back.
-    return Array.isArray(value)
+    fields[name] = Array.isArray(value)
       ? checkCount(name, value).filter((item) => item !== '' || name.endsWith('key_usage'))
       : value;
-  });
+  }
+  return withGiven(declared, before, { fields });
 }
 
 /** Ten times the number of names that public CAs put into a certificate. */
@@ -74,10 +51,7 @@ export function wholeSeconds(ms: number): number {
 }
 
 export function shownSettings<D extends Declared>(declared: D, settings: Settings<D>): Json {
-  const values: Json = settings;
-  return mapped(declared, (name, { type }) =>
-    type === 'duration' ? wholeSeconds(Number(values[name])) : values[name],
-  );
+  return shownFields(declared, settings, wholeSeconds);
 }
 
 /** Defines a stored configuration of the mount. `initial` has the defaults that a declaration cannot express. */
@@ -97,7 +71,7 @@ export function configAt<D extends Declared>(key: string, declared: D, initial: 
     }),
     /** Stores the request's values. A later refusal aborts the transaction, so checks may follow. */
     async change(call: Pick<Context, 'view' | 'given'> & { readonly fields: Json }): Promise<Settings<D>> {
-      const settings = withGiven(declared, await get(call.view), call);
+      const settings = withRequested(declared, await get(call.view), call);
       put(call.view, settings);
       return settings;
     },

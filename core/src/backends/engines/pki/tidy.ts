@@ -11,10 +11,11 @@ import { badRequest } from '../../../base/refusal.ts';
 import { goDuration, rfc3339 } from '../../../base/time.ts';
 import { type Context, type Route, routes } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { PkiStorage } from './catalog.ts';
-import { type Call, defaultsOf, shownSettings, withGiven } from './settings.ts';
+import { type Call, shownSettings, withRequested } from './settings.ts';
 import { autoTidyConfig, ENABLED_TIME, storedCounts, wakeTidy } from './tidy-job.ts';
 import { beginRun, getRun, NO_COUNTS, putRun, type TidySettings } from './tidy-run.ts';
 
@@ -46,7 +47,7 @@ function checkBuffers(settings: TidySettings): void {
 }
 
 async function begin(call: Call<typeof pkiTidy>): Promise<Response> {
-  const requested = withGiven(TIDY_SETTINGS, defaultsOf(TIDY_SETTINGS), call);
+  const requested = withRequested(TIDY_SETTINGS, defaultsOf(TIDY_SETTINGS), call);
   const settings = {
     ...requested,
     safety_buffer: Math.max(requested.safety_buffer, call.fields.revoked_safety_buffer ?? 0),

@@ -4,7 +4,14 @@
  * loses its secret IDs.
  */
 
-import { keyedHash, ROLE_IDS, ROLES, type Role, SALT } from '../../../backends/auth/approle/role.ts';
+import {
+  keyedHash,
+  OPTION_FIELDS,
+  ROLE_IDS,
+  ROLES,
+  type Role,
+  SALT,
+} from '../../../backends/auth/approle/role.ts';
 import {
   EXPIRES,
   findByHash,
@@ -23,9 +30,9 @@ import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf } from '../../contract/fields.ts';
+import { asDuration, decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { LOCAL, SHARED, saltedId, TWINS } from './approle.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 
 /** A role whose secret IDs are exported. `folder` is the HMAC of its name, under which the target stores them. */
 type Owner = Pick<Role, 'name' | 'uuid' | 'localSecretIds'> & { readonly folder: string };
@@ -49,7 +56,7 @@ async function exportRole(item: ExportItem): Promise<void> {
   const role = item.json<Role>();
   const key = keyText(role);
   const path = `role/${role.name}`;
-  if (!(await item.part(path, () => putRole(item, role, key ?? uuid(item.env.entropy))))) return;
+  if (!(await item.part(path, (part) => putRole(part, role, key ?? uuid(item.env.entropy))))) return;
   const { entry } = item.mount;
   const isApart = role.localSecretIds && !entry.local;
   const ids = isApart ? viewOf(item.tx, localPrefix(entry)) : item.view;
@@ -61,24 +68,17 @@ async function exportRole(item: ExportItem): Promise<void> {
 }
 
 async function putRole(item: ExportItem, role: Role, key: string): Promise<void> {
-  const path = `role/${role.name}`;
-  item.put(path, {
-    ...fieldsOf(role, {
-      // The target then hashes the name in lower case, however a request spells it.
-      name: () => ({ lower_case_role_name: true }),
-      uuid: { omitted: 'the target finds secret IDs by the name of their role' },
-      roleId: 'role_id',
-      key: () => ({ hmac_key: key }),
-      localSecretIds: (isLocal) => ({ secret_id_prefix: (isLocal ? LOCAL : SHARED).secretIds }),
-      bindSecretId: 'bind_secret_id',
-      secretIdBoundCidrs: 'secret_id_bound_cidrs',
-      secretIdNumUses: 'secret_id_num_uses',
-      secretIdTtlMs: asDuration('secret_id_ttl'),
-      token: IN_TOKEN_FIELDS,
-      oldNames: IN_TOKEN_FIELDS,
-    }),
-    ...(await storedTokenFields(item, path, role, TWINS)),
+  const { path } = item;
+  const fields = await fieldsWithToken(item, role, TWINS, {
+    ...decisionsOf(OPTION_FIELDS),
+    // The target then hashes the name in lower case, however a request spells it.
+    name: () => ({ lower_case_role_name: true }),
+    uuid: { omitted: 'the target finds secret IDs by the name of their role' },
+    roleId: 'role_id',
+    key: () => ({ hmac_key: key }),
+    localSecretIds: (isLocal) => ({ secret_id_prefix: (isLocal ? LOCAL : SHARED).secretIds }),
   });
+  item.put(path, fields);
   item.put(`role_id/${saltedId(item.env, utf8(await saltOf(item)), role.roleId)}`, { name: role.name });
   item.verify(path);
   item.verify(`${path}/role-id`);

@@ -7,7 +7,13 @@
  * that folder to itself. Secret IDs read only the link, and are not converted again when the role's other settings change.
  */
 
-import { keyedHash, putRole, putSalt, type Role } from '../../../backends/auth/approle/role.ts';
+import {
+  keyedHash,
+  OPTION_FIELDS,
+  putRole,
+  putSalt,
+  type Role,
+} from '../../../backends/auth/approle/role.ts';
 import { addSecretId, type SecretId, secretIdsOf } from '../../../backends/auth/approle/secret-id.ts';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, concat, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
@@ -15,6 +21,7 @@ import type { Env } from '../../../base/env.ts';
 import { uuidText } from '../../../base/ids.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 import { renewedByMetadata } from './renewal.ts';
@@ -61,10 +68,7 @@ async function convertRole(item: Item): Promise<void> {
     ...link,
     roleId,
     key,
-    bindSecretId: stored.flag('bind_secret_id'),
-    secretIdBoundCidrs: loginCidrs(stored),
-    secretIdNumUses: stored.number('secret_id_num_uses'),
-    secretIdTtlMs: stored.ms('secret_id_ttl'),
+    ...entryOf(OPTION_FIELDS, stored, { secretIdBoundCidrs: loginCidrs(stored) }),
     ...tokenSettings(stored, TWINS),
   };
   await putRole(item.view, env, role, undefined);

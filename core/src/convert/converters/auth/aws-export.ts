@@ -7,7 +7,12 @@ import { seconds } from '../../../backends/accounts/schedule.ts';
 import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
 import { ACCESS_LIST, type AccessEntry } from '../../../backends/auth/aws/access-list.ts';
 import { CERTIFICATES, type RegisteredCertificate } from '../../../backends/auth/aws/certificates.ts';
-import { CLIENT_CONFIG, type ClientConfig, shownHeader } from '../../../backends/auth/aws/client-config.ts';
+import {
+  CLIENT_CONFIG,
+  CLIENT_FIELDS,
+  type ClientConfig,
+  shownHeader,
+} from '../../../backends/auth/aws/client-config.ts';
 import { DENY_LIST, type DeniedTag, decodeTag } from '../../../backends/auth/aws/deny-list.ts';
 import {
   type AliasSettings,
@@ -20,10 +25,11 @@ import { ACCESS_TIDY, DENY_TIDY, type Settings } from '../../../backends/auth/aw
 import { displayTime } from '../../../base/as-migrated.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { fieldsOf, refused } from '../../contract/fields.ts';
+import type { Exporter, ExportItem } from '../../contract/exporter.ts';
+import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
+import { entrySection } from '../entry-section.ts';
 import { STORED } from './aws.ts';
-import { awsLoginFields, exportRole } from './aws-role-export.ts';
+import { awsLoginFields, roleFields } from './aws-role-export.ts';
 import { rewritten, strictCertificates } from './pem-export.ts';
 
 const TIME_TEXTS = { omitted: 'the texts of the times' };
@@ -37,22 +43,22 @@ export const awsAuthExporter: Exporter = {
   // Otherwise Vault upgrades all roles at its start.
   start: async (item) => item.put('config/version', { version: 1 }),
   sections: () => [
-    section(CLIENT_CONFIG, CLIENT_CONFIG, clientFields),
+    entrySection({ keys: CLIENT_CONFIG }, 'mount', clientFields),
     { keys: ROOT_KEY, skipped: `exported with ${CLIENT_CONFIG}` },
-    section(IDENTITY_CONFIG, IDENTITY_CONFIG, identityFields),
-    section(ACCESS_TIDY.settings, STORED.accessTidy, tidyFields),
-    section(DENY_TIDY.settings, STORED.denyTidy, tidyFields),
+    entrySection({ keys: IDENTITY_CONFIG }, 'mount', identityFields),
+    entrySection({ keys: ACCESS_TIDY.settings, target: STORED.accessTidy }, 'mount', tidyFields),
+    entrySection({ keys: DENY_TIDY.settings, target: STORED.denyTidy }, 'mount', tidyFields),
     {
       keys: CERTIFICATES,
       path: (name) => CERTIFICATES + name,
       export: exportCertificate,
       ifLeftOut: 'nothing',
     },
-    section(STS_ROLES, STS_ROLES, (item) =>
+    entrySection({ keys: STS_ROLES }, 'mount', (item) =>
       fieldsOf(item.json<StsRole>(), { arn: 'sts_role', externalId: 'external_id' }),
     ),
-    { keys: ROLES, path: (name) => ROLES + name, export: exportRole, ifLeftOut: 'nothing' },
-    section(ACCESS_LIST, STORED.accessList, instanceFields),
+    entrySection({ keys: ROLES }, 'nothing', roleFields),
+    entrySection({ keys: ACCESS_LIST, target: STORED.accessList }, 'mount', instanceFields),
     // A tag is a credential, so the path omits it.
     { keys: DENY_LIST, path: () => DENY_LIST, export: exportDeniedTag, ifLeftOut: 'mount' },
     ...agendaRows(CLIENT_CONFIG).map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),
@@ -60,34 +66,11 @@ export const awsAuthExporter: Exporter = {
   login: awsLoginFields,
 };
 
-/** Builds a section for entries whose key is also their API path, and without which the mount may grant more. */
-function section(
-  keys: string,
-  stored: string,
-  fields: (item: ExportItem) => Json | Promise<Json>,
-): ExportSection {
-  return {
-    keys,
-    path: (name) => keys + name,
-    ifLeftOut: 'mount',
-    async export(item) {
-      item.put(stored + item.name, await fields(item));
-      item.verify(keys + item.name);
-    },
-  };
-}
-
 async function clientFields(item: ExportItem): Promise<Json> {
   return {
     ...fieldsOf(item.json<ClientConfig>(), {
-      ec2Endpoint: 'endpoint',
-      iamEndpoint: 'iam_endpoint',
-      stsEndpoint: 'sts_endpoint',
-      stsRegion: 'sts_region',
-      usesClientRegion: 'use_sts_region_from_client',
-      serverId: 'iam_server_id_header_value',
+      ...decisionsOf(CLIENT_FIELDS),
       allowedHeaders: (names) => ({ allowed_sts_header_values: names?.map(shownHeader) ?? null }),
-      retriesMax: 'max_retries',
     }),
     ...fieldsOf(await getRootKey(item.view), {
       keys: ({ accessKeyId, secretAccessKey }) => ({ access_key: accessKeyId, secret_key: secretAccessKey }),

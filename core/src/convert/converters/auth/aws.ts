@@ -5,8 +5,9 @@
 import { decodeTag } from '../../../backends/auth/aws/deny-list.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
-import type { Converter, Item, Section } from '../../contract/converter.ts';
+import type { Converter, Item } from '../../contract/converter.ts';
 import type { Stored } from '../../source/stored.ts';
+import { writeSection } from '../engines/entries.ts';
 import { awsLogin } from './aws-login.ts';
 import { convertRole } from './aws-role.ts';
 import { rotationFields } from './rotation-fields.ts';
@@ -38,17 +39,6 @@ export const awsAuthConverter: Converter = {
   ],
   login: awsLogin,
 };
-
-/** Builds a section whose entries are each converted by one write to `path` followed by the entry's name. */
-function writeSection(entries: string, path: string, fieldsOf = (stored: Stored) => stored.rest()): Section {
-  return {
-    entries,
-    path: (name) => path + name,
-    async convert(item) {
-      await item.write(path + item.name, fieldsOf(item.stored()));
-    },
-  };
-}
 
 function clientFields(stored: Stored): Json {
   return {

@@ -1,5 +1,5 @@
 /** Exports a cert auth mount to Vault or OpenBao (the target). */
-import { CONFIG, type Config, getConfig } from '../../../backends/auth/cert/config.ts';
+import { CONFIG, CONFIG_FIELDS, type Config, getConfig } from '../../../backends/auth/cert/config.ts';
 import { LISTS, type Origin, SERIALS, serialsKey } from '../../../backends/auth/cert/lists.ts';
 import { certificatesIn, getRole, ROLES } from '../../../backends/auth/cert/role.ts';
 import { EMPTY, fromHex, toBase64 } from '../../../base/bytes.ts';
@@ -8,8 +8,9 @@ import { eachSerial } from '../../../base/x509/revocation-list.ts';
 import { readInteger } from '../../../base/x509/values.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { fieldsOf, goTimeOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { entrySection } from '../entry-section.ts';
 import { exportRole } from './cert-role-export.ts';
 
 /** Larger CRLs are not read back for verification, because a read shows no more than 10,000 serial numbers. */
@@ -17,7 +18,7 @@ const VERIFIED_SERIALS_MAX = 1000;
 
 export const certExporter: Exporter = {
   sections: () => [
-    { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
+    entrySection({ keys: CONFIG }, 'nothing', configFields),
     { keys: LISTS, path: (name) => `crls/${name}`, export: exportList, ifLeftOut: 'mount' },
     { keys: SERIALS, skipped: 'exported with their CRL' },
     { keys: ROLES, path: (name) => `certs/${name}`, export: exportRole, ifLeftOut: 'nothing' },
@@ -25,15 +26,11 @@ export const certExporter: Exporter = {
   login: async (item, { metadata }) => ({ internal_data: await identityOf(item, metadata) }),
 };
 
-async function exportConfig(item: ExportItem): Promise<void> {
-  const fields = fieldsOf(item.json<Config>(), {
-    disableBinding: 'disable_binding',
-    aliasMetadata: 'enable_identity_alias_metadata',
-    verdicts: 'ocsp_cache_size',
-    roles: item.target.product === 'vault' ? 'role_cache_size' : { omitted: 'OpenBao caches no roles' },
+function configFields(item: ExportItem): Json {
+  return fieldsOf(item.json<Config>(), {
+    ...decisionsOf(CONFIG_FIELDS),
+    ...(item.target.product === 'openbao' && { roles: { omitted: 'OpenBao caches no roles' } }),
   });
-  item.put('config', fields);
-  item.verify('config');
 }
 
 /** Exports a CRL: its revoked serial numbers, which Holdfast stores in groups, and the URL from which it is fetched. */

@@ -3,54 +3,42 @@ import {
   certificatesIn,
   getRole,
   type OcspRules,
+  ROLE_FIELDS,
   ROLES,
   type Role,
 } from '../../../backends/auth/cert/role.ts';
 import { toBase64 } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
-import { ROLE_FIELDS as NAMES, TWINS } from './cert.ts';
+import { TWINS } from './cert.ts';
 import { rewritten, strictCertificates } from './pem-export.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 
 const PAGE_KEYS = 64;
 
 export async function exportRole(item: ExportItem): Promise<void> {
   const role = item.json<Role>();
-  const path = `certs/${item.name}`;
   const isVault = item.target.product === 'vault';
   checkEnforced(role, isVault);
   const [certificate, authorities] = [trusted(role.certificate), trusted(role.ocsp.authorities)];
   const failOpen = await mayFailOpen(item, role.ocsp);
-  item.put(`cert/${item.name}`, {
-    Name: item.name,
-    ...fieldsOf(role, {
-      certificate: () => ({ [NAMES.certificate]: certificate }),
-      displayName: NAMES.display_name,
-      allowed: (allowed) => allowedFields(allowed, isVault),
-      requiredExtensions: NAMES.required_extensions,
-      metadataExtensions: NAMES.allowed_metadata_extensions,
-      ocsp: (ocsp) => ocspFields({ ...ocsp, authorities, failOpen }, isVault),
-      token: IN_TOKEN_FIELDS,
-      oldNames: IN_TOKEN_FIELDS,
-    }),
-    ...(await storedTokenFields(item, path, role, TWINS)),
+  const exported: Role = { ...role, certificate, ocsp: { ...role.ocsp, authorities, failOpen } };
+  const fields = await fieldsWithToken(item, exported, TWINS, {
+    ...decisionsOf(ROLE_FIELDS),
+    allowed: (allowed) => allowedFields(allowed, isVault),
+    ocsp: (ocsp) => ocspFields(ocsp, isVault),
   });
+  item.put(`cert/${item.name}`, { Name: item.name, ...fields });
   if (role.allowed.uris?.length)
     item.report('note', 'the target refuses a certificate without a common name, such as a SPIFFE SVID');
-  const except = rewritten(
-    {
-      certificate: role.certificate,
-      ocsp_ca_certificates: role.ocsp.authorities,
-      ocsp_fail_open: role.ocsp.failOpen,
-    },
-    { certificate, ocsp_ca_certificates: authorities, ocsp_fail_open: failOpen },
-  );
-  item.verify(path, { except });
+  item.verify(item.path, {
+    except: rewritten(shownFields(ROLE_FIELDS, role), shownFields(ROLE_FIELDS, exported)),
+  });
 }
 
 /** Throws Unconvertible if the target would ignore a restriction of the role. */
@@ -71,32 +59,16 @@ function trusted(text: string): string {
 }
 
 function allowedFields(allowed: Role['allowed'], isVault: boolean): Json {
-  return fieldsOf(allowed, {
-    any: NAMES.allowed_names,
-    commonNames: NAMES.allowed_common_names,
-    dnsNames: NAMES.allowed_dns_sans,
-    emailAddresses: NAMES.allowed_email_sans,
-    uris: NAMES.allowed_uri_sans,
-    organizations: isVault
-      ? NAMES.allowed_organizations
-      : refused('OpenBao has no allowed_organizations; restrict the role by other names'),
-    organizationalUnits: NAMES.allowed_organizational_units,
-  });
+  const organizations = refused('OpenBao has no allowed_organizations; restrict the role by other names');
+  return fieldsOf(allowed, { ...decisionsOf(ROLE_FIELDS.allowed), ...(!isVault && { organizations }) });
 }
 
 function ocspFields(ocsp: OcspRules, isVault: boolean): Json {
-  const withoutAge = ocsp.enabled
+  const ageMsMax = ocsp.enabled
     ? refused('OpenBao has no ocsp_this_update_max_age; set it to 0')
     : { omitted: 'OCSP is disabled' };
-  return fieldsOf(ocsp, {
-    enabled: NAMES.ocsp_enabled,
-    authorities: NAMES.ocsp_ca_certificates,
-    servers: NAMES.ocsp_servers_override,
-    failOpen: NAMES.ocsp_fail_open,
-    askAll: NAMES.ocsp_query_all_servers,
-    ageMsMax: isVault ? asDuration('OcspThisUpdateMaxAge') : withoutAge,
-    retriesMax: isVault ? NAMES.ocsp_max_retries : { omitted: 'OpenBao has a fixed number of retries' },
-  });
+  const retriesMax = { omitted: 'OpenBao has a fixed number of retries' };
+  return fieldsOf(ocsp, { ...decisionsOf(ROLE_FIELDS.ocsp), ...(!isVault && { ageMsMax, retriesMax }) });
 }
 
 /**

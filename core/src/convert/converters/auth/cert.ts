@@ -1,7 +1,9 @@
 /** Converts a cert auth mount from Vault or OpenBao. */
 import { groupedSerials, putList } from '../../../backends/auth/cert/lists.ts';
+import { ROLE_FIELDS } from '../../../backends/auth/cert/role.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
+import { requestOf } from '../../contract/fields.ts';
 import { renewedByMetadata } from './renewal.ts';
 import { tokenFields } from './token-fields.ts';
 
@@ -12,27 +14,6 @@ export const TWINS = {
   max_ttl: 'MaxTTL',
   period: 'Period',
   bound_cidrs: 'BoundCIDRs',
-};
-
-/** The stored name of each field of a role that has the same form in a request. */
-export const ROLE_FIELDS = {
-  certificate: 'Certificate',
-  display_name: 'DisplayName',
-  allowed_names: 'AllowedNames',
-  allowed_common_names: 'AllowedCommonNames',
-  allowed_dns_sans: 'AllowedDNSSANs',
-  allowed_email_sans: 'AllowedEmailSANs',
-  allowed_uri_sans: 'AllowedURISANs',
-  allowed_organizations: 'AllowedOrganizations',
-  allowed_organizational_units: 'AllowedOrganizationalUnits',
-  required_extensions: 'RequiredExtensions',
-  allowed_metadata_extensions: 'AllowedMetadataExtensions',
-  ocsp_enabled: 'OcspEnabled',
-  ocsp_ca_certificates: 'OcspCaCertificates',
-  ocsp_servers_override: 'OcspServersOverride',
-  ocsp_fail_open: 'OcspFailOpen',
-  ocsp_query_all_servers: 'OcspQueryAllServers',
-  ocsp_max_retries: 'OcspMaxRetries',
 };
 
 export const certConverter: Converter = {
@@ -70,10 +51,8 @@ async function convertList(item: Item): Promise<void> {
 
 async function convertRole(item: Item): Promise<void> {
   const stored = item.stored().ignore('Name');
-  const present = Object.entries(ROLE_FIELDS).filter(([, name]) => stored.has(name));
   await item.write(`certs/${item.name}`, {
-    ...Object.fromEntries(present.map(([field, name]) => [field, stored.raw(name)])),
-    ocsp_this_update_max_age: stored.seconds('OcspThisUpdateMaxAge'),
+    ...requestOf(ROLE_FIELDS, stored),
     ...tokenFields(stored, TWINS),
   });
 }

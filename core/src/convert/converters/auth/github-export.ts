@@ -1,19 +1,17 @@
 /** Exports a github auth mount to Vault or OpenBao (the target). */
-import { CONFIG, type Config, getConfig } from '../../../backends/auth/github/config.ts';
+import { CONFIG, CONFIG_FIELDS, type Config, getConfig } from '../../../backends/auth/github/config.ts';
 import { type Mapping, TEAMS, USERS } from '../../../backends/auth/github/mappings.ts';
 import type { Credential } from '../../../backends/auth/github/renewal.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, sameNames } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { entrySection } from '../entry-section.ts';
 import { TWINS } from './github.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 
 export const githubExporter: Exporter = {
-  sections: () => [
-    { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
-    mappings(TEAMS),
-    mappings(USERS),
-  ],
+  sections: () => [entrySection({ keys: CONFIG }, 'nothing', configFields), mappings(TEAMS), mappings(USERS)],
   async login({ view }, { internal }) {
     // Only logins of this method create tokens at its path.
     const credential = internal as Credential | undefined;
@@ -24,41 +22,23 @@ export const githubExporter: Exporter = {
   },
 };
 
-async function exportConfig(item: ExportItem): Promise<void> {
+async function configFields(item: ExportItem): Promise<Json> {
   const config = item.json<Config>();
-  item.put('config', {
-    ...fieldsOf(config, {
-      organization: 'organization',
-      organizationId: 'organization_id',
-      baseUrl: 'base_url',
-      token: IN_TOKEN_FIELDS,
-      oldNames: IN_TOKEN_FIELDS,
-    }),
-    ...(await storedTokenFields(item, 'config', config, TWINS)),
-  });
+  const fields = await fieldsWithToken(item, config, TWINS, decisionsOf(CONFIG_FIELDS));
   if (config.token.policies.length > 0)
     item.report(
       'note',
       'Vault renews no token that has policies from token_policies; assign them in map/teams/default instead',
     );
-  item.verify('config');
+  return fields;
 }
 
 /**
  * Builds the section for team or user mappings. A mapping may assign a policy that denies, so the mount is left out if one cannot
  * be exported.
  */
-function mappings(folder: string): ExportSection {
-  return {
-    keys: folder,
-    path: (name) => folder + name,
-    ifLeftOut: 'mount',
-    async export(item) {
-      item.put(
-        `struct/${folder}${item.name}`,
-        fieldsOf(item.json<Mapping>(), { key: 'key', value: 'value' }),
-      );
-      item.verify(folder + item.name);
-    },
-  };
+function mappings(keys: string): ExportSection {
+  return entrySection({ keys, target: `struct/${keys}` }, 'mount', (item) =>
+    fieldsOf(item.json<Mapping>(), sameNames('key', 'value')),
+  );
 }

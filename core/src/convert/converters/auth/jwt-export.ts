@@ -1,5 +1,5 @@
 /** Exports a jwt or oidc auth mount to Vault or OpenBao (the target). */
-import { CONFIG, type Config, DISCOVERY_PATH } from '../../../backends/auth/jwt/config.ts';
+import { CONFIG, CONFIG_FIELDS, type Config, DISCOVERY_PATH } from '../../../backends/auth/jwt/config.ts';
 import {
   hasInlineKey,
   isOn,
@@ -7,21 +7,23 @@ import {
   usesDirectory,
   workspaceOf,
 } from '../../../backends/auth/jwt/provider.ts';
-import { ROLES, type Role } from '../../../backends/auth/jwt/role.ts';
+import { ROLE_FIELDS, ROLES, type Role } from '../../../backends/auth/jwt/role.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { entrySection } from '../entry-section.ts';
 import { TWINS } from './jwt.ts';
 import { rewritten, strictCertificates, strictPublicKeys } from './pem-export.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 
 const DEPTH = 'groups_recurse_max_depth';
 
 export const jwtExporter: Exporter = {
   sections: () => [
     { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
-    { keys: ROLES, path: (name) => `role/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+    entrySection({ keys: ROLES }, 'nothing', roleFields),
   ],
   async login({ target }, { metadata }) {
     const role = metadata['role']?.toLowerCase();
@@ -34,33 +36,22 @@ export const jwtExporter: Exporter = {
 async function exportConfig(item: ExportItem): Promise<void> {
   const config = item.json<Config>();
   const isVault = item.target.product === 'vault';
-  const fields = fieldsOf(config, {
-    discoveryUrl: (url) => ({ oidc_discovery_url: issuerIn(url) }),
-    discoveryCaPem: (text) => ({ oidc_discovery_ca_pem: strictCertificates(text) }),
-    clientId: 'oidc_client_id',
-    clientSecret: 'oidc_client_secret',
-    responseMode: 'oidc_response_mode',
-    responseTypes: 'oidc_response_types',
-    jwksUrl: (url) => ({ jwks_url: url.trim() }),
-    jwksCaPem: (text) => ({ jwks_ca_pem: strictCertificates(text) }),
+  const exported: Config = {
+    ...config,
+    discoveryUrl: issuerIn(config.discoveryUrl),
+    discoveryCaPem: strictCertificates(config.discoveryCaPem),
+    jwksUrl: config.jwksUrl.trim(),
+    jwksCaPem: strictCertificates(config.jwksCaPem),
+    publicKeys: strictPublicKeys(item.env, config.publicKeys),
+    providerConfig: providerFields(item, config.providerConfig),
+  };
+  const fields = fieldsOf(exported, {
+    ...decisionsOf(CONFIG_FIELDS),
     jwksPairs: isVault ? pairFields : refused('OpenBao has no jwks_pairs; use one mount for each jwks_url'),
-    publicKeys: (texts) => ({ jwt_validation_pubkeys: strictPublicKeys(item.env, texts) }),
-    algorithms: 'jwt_supported_algs',
-    boundIssuer: 'bound_issuer',
-    defaultRole: 'default_role',
-    providerConfig: (provider) => ({ provider_config: providerFields(item, provider) }),
     usesDirectory: { omitted: 'it follows from provider_config' },
-    namespaceInState: 'namespace_in_state',
   });
   item.put('config', fields);
-  const given = {
-    oidc_discovery_url: config.discoveryUrl,
-    oidc_discovery_ca_pem: config.discoveryCaPem,
-    jwks_ca_pem: config.jwksCaPem,
-    jwks_pairs: config.jwksPairs,
-    jwt_validation_pubkeys: config.publicKeys,
-    provider_config: config.providerConfig,
-  };
+  const given = { ...shownFields(CONFIG_FIELDS, config), provider_config: config.providerConfig };
   item.verify('config', { except: rewritten(given, fields) });
 }
 
@@ -104,9 +95,8 @@ function providerFields(item: ExportItem, provider: Json): Json {
   );
 }
 
-async function exportRole(item: ExportItem): Promise<void> {
+async function roleFields(item: ExportItem): Promise<Json> {
   const role = item.json<Role>();
-  const path = `role/${item.name}`;
   if (role.groupsClaimOptional && role.groupsClaim !== '')
     item.report(
       'loss',
@@ -118,33 +108,10 @@ async function exportRole(item: ExportItem): Promise<void> {
       .some((value) => typeof value === 'number')
   )
     item.report('warning', 'the target lets 1.5 match a bound claim of 1, and matches no number in a list');
-  item.put(path, {
-    ...fieldsOf(role, {
-      type: 'role_type',
-      userClaim: 'user_claim',
-      userClaimIsPointer: 'user_claim_json_pointer',
-      groupsClaim: 'groups_claim',
-      groupsClaimOptional: { omitted: 'reported above' },
-      boundAudiences: 'bound_audiences',
-      boundSubject: 'bound_subject',
-      boundClaims: 'bound_claims',
-      boundClaimsType: 'bound_claims_type',
-      claimMappings: 'claim_mappings',
-      leeways: (leeways) =>
-        fieldsOf(leeways, {
-          expirationMs: asDuration('expiration_leeway'),
-          notBeforeMs: asDuration('not_before_leeway'),
-          clockSkewMs: asDuration('clock_skew_leeway'),
-        }),
-      allowedRedirectUris: 'allowed_redirect_uris',
-      oidcScopes: 'oidc_scopes',
-      maxAgeMs: asDuration('max_age'),
-      verboseLogging: 'verbose_oidc_logging',
-      token: IN_TOKEN_FIELDS,
-      oldNames: IN_TOKEN_FIELDS,
-    }),
-    ...(item.target.product === 'openbao' && { callback_mode: 'client' }),
-    ...(await storedTokenFields(item, path, role, TWINS)),
+  const fields = await fieldsWithToken(item, role, TWINS, {
+    ...decisionsOf(ROLE_FIELDS),
+    groupsClaimOptional: { omitted: 'reported above' },
+    leeways: (leeways) => fieldsOf(leeways, decisionsOf(ROLE_FIELDS.leeways)),
   });
-  item.verify(path);
+  return { ...fields, ...(item.target.product === 'openbao' && { callback_mode: 'client' }) };
 }

@@ -5,11 +5,10 @@ import { firstKeys } from '@holdfast/api/import-ignored';
 import { importedSettings, NEEDS_OID, NO_CEL } from '@holdfast/api/import-rule';
 import { getConfig } from '../../../backends/auth/jwt/config.ts';
 import { hasInlineKey, usesDirectory, workspaceOf } from '../../../backends/auth/jwt/provider.ts';
-import { getRole, putRole } from '../../../backends/auth/jwt/role.ts';
-import type { Json } from '../../../model/logical/request.ts';
+import { getRole, putRole, ROLE_FIELDS } from '../../../backends/auth/jwt/role.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
-import type { Stored } from '../../source/stored.ts';
 import { tokenSettings } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
@@ -83,31 +82,9 @@ async function convertRole(item: Item): Promise<void> {
   );
   if (refusal !== undefined) throw new Unconvertible(refusal);
   for (const note of notes) item.note(`role/${item.name}`, note);
-  const list = (name: string) => (stored.has(name) ? stored.texts(name) : null);
-  putRole(item.view, item.name, {
+  const role = entryOf(ROLE_FIELDS, stored, {
     type: stored.choice('role_type', ['jwt', 'oidc']),
-    userClaim: stored.text('user_claim'),
-    userClaimIsPointer: stored.flag('user_claim_json_pointer'),
-    groupsClaim: stored.text('groups_claim'),
-    boundAudiences: list('bound_audiences'),
-    boundSubject: stored.text('bound_subject'),
-    boundClaims: stored.has('bound_claims') ? claimsOf(stored.object('bound_claims')) : null,
     boundClaimsType: stored.choice('bound_claims_type', ['string', 'glob']),
-    claimMappings: stored.has('claim_mappings') ? stored.pairs('claim_mappings') : null,
-    leeways: {
-      expirationMs: stored.ms('expiration_leeway'),
-      notBeforeMs: stored.ms('not_before_leeway'),
-      clockSkewMs: stored.ms('clock_skew_leeway'),
-    },
-    allowedRedirectUris: list('allowed_redirect_uris'),
-    oidcScopes: list('oidc_scopes'),
-    maxAgeMs: stored.ms('max_age'),
-    verboseLogging: stored.flag('verbose_oidc_logging'),
-    ...tokenSettings(stored, TWINS),
   });
-}
-
-/** Copies the bound claims. A claim that is bound to null matches no token, so it is kept as a restriction. */
-function claimsOf(claims: Stored): Json {
-  return Object.fromEntries(claims.names().map((name) => [name, claims.raw(name) ?? null]));
+  putRole(item.view, item.name, { ...role, ...tokenSettings(stored, TWINS) });
 }

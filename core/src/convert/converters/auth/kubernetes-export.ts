@@ -1,18 +1,18 @@
 /** Exports a kubernetes auth mount to Vault or OpenBao (the target). */
-import { CONFIG, type Config } from '../../../backends/auth/kubernetes/config.ts';
+import { CONFIG, CONFIG_FIELDS, type Config } from '../../../backends/auth/kubernetes/config.ts';
 import { labelsOf } from '../../../backends/auth/kubernetes/namespace-selector.ts';
-import { ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';
+import { ROLE_FIELDS, ROLES, type Role } from '../../../backends/auth/kubernetes/role.ts';
 import { tryParseJson } from '../../../base/json.ts';
 import { groupFactorKey } from '../../../model/identity/keys.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { aliasFieldsInPolicies } from './alias-templates.ts';
 import { TWINS } from './kubernetes.ts';
 import { rewritten, strictCertificates, strictPublicKeys } from './pem-export.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 
-const SELECTOR = 'bound_service_account_namespace_selector';
 /** Values that YAML 1.1 does not read as strings unless they are quoted. */
 const YAML_SCALAR = /^(?:[\d.-]|(?:true|false|yes|no|on|off|null|y|n)$)/i;
 
@@ -43,15 +43,10 @@ async function exportConfig(item: ExportItem): Promise<void> {
       "the target would send its pod's service account token to kubernetes_host, which a namespace may not use; set kubernetes_ca_cert",
     );
   const disableLocal = config.disableLocal || hidesPodToken;
-  const fields = fieldsOf(config, {
-    host: (host) => ({ host: host.trim() }),
-    caCert: () => ({ ca_cert: caCert }),
-    reviewerJwt: 'token_reviewer_jwt',
-    pemKeys: () => ({ pem_keys: pemKeys }),
-    issuer: 'issuer',
-    disableIssuerValidation: 'disable_iss_validation',
-    disableLocal: () => ({ disable_local_ca_jwt: disableLocal }),
-    annotationsAsMetadata: isVault ? 'use_annotations_as_alias_metadata' : { omitted: 'checked above' },
+  const exported: Config = { ...config, host: config.host.trim(), caCert, pemKeys, disableLocal };
+  const fields = fieldsOf(exported, {
+    ...decisionsOf(CONFIG_FIELDS),
+    ...(!isVault && { annotationsAsMetadata: { omitted: 'checked above' } }),
   });
   item.put('config', fields);
   if (!disableLocal && (caCert === '' || config.reviewerJwt === ''))
@@ -59,14 +54,7 @@ async function exportConfig(item: ExportItem): Promise<void> {
       'note',
       "it uses the CA or service account of the server's pod; if this cluster runs in one, the target needs the same",
     );
-  const except = rewritten(
-    {
-      kubernetes_ca_cert: config.caCert,
-      pem_keys: config.pemKeys,
-      disable_local_ca_jwt: config.disableLocal,
-    },
-    { kubernetes_ca_cert: caCert, pem_keys: pemKeys, disable_local_ca_jwt: disableLocal },
-  );
+  const except = rewritten(shownFields(CONFIG_FIELDS, config), shownFields(CONFIG_FIELDS, exported));
   item.verify('config', { except });
 }
 
@@ -93,18 +81,11 @@ async function dropAnnotations(item: ExportItem): Promise<void> {
 
 async function exportRole(item: ExportItem): Promise<void> {
   const role = item.json<Role>();
-  const path = `role/${item.name}`;
-  const fields = fieldsOf(role, {
-    names: 'bound_service_account_names',
-    namespaces: 'bound_service_account_namespaces',
-    namespaceSelector: (selector) => ({ [SELECTOR]: strictSelector(selector) }),
-    audience: 'audience',
-    aliasNameSource: 'alias_name_source',
-    token: IN_TOKEN_FIELDS,
-    oldNames: IN_TOKEN_FIELDS,
+  const exported: Role = { ...role, namespaceSelector: strictSelector(role.namespaceSelector) };
+  item.put(item.path, await fieldsWithToken(item, exported, TWINS, decisionsOf(ROLE_FIELDS)));
+  item.verify(item.path, {
+    except: rewritten(shownFields(ROLE_FIELDS, role), shownFields(ROLE_FIELDS, exported)),
   });
-  item.put(path, { ...fields, ...(await storedTokenFields(item, path, role, TWINS)) });
-  item.verify(path, { except: rewritten({ [SELECTOR]: role.namespaceSelector }, fields) });
 }
 
 /** Rewrites a selector for the target. An invalid one admits no namespace here, and might admit all there. */

@@ -18,10 +18,11 @@ import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { passwordOf } from '../engines/accounts/passwords-export.ts';
+import { entrySection } from '../entry-section.ts';
 import { storedDirectoryFields } from './directory-fields-export.ts';
 import { rewritten } from './pem-export.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from './rotation-fields-export.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 
 const OF_THE_ENGINE = refused('it has a setting of the LDAP secrets engine');
 
@@ -33,8 +34,12 @@ export const ldapAuthExporter: Exporter = {
   sections: () => [
     { keys: CONNECTIONS + DIRECTORY, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
     { keys: `password/${ROOT}`, skipped: 'exported with the configuration' },
-    { keys: GROUPS, path: (name) => `groups/${name}`, export: exportGroup, ifLeftOut: 'mount' },
-    { keys: USERS, path: (name) => `users/${name}`, export: exportUser, ifLeftOut: 'mount' },
+    entrySection({ keys: GROUPS, path: 'groups/', target: 'group/' }, 'mount', (item) =>
+      fieldsOf(item.json<Group>(), { policies: 'Policies' }),
+    ),
+    entrySection({ keys: USERS, path: 'users/', target: 'user/' }, 'mount', (item) =>
+      fieldsOf(item.json<User>(), { policies: 'Policies', groups: 'Groups' }),
+    ),
     { keys: SEED, skipped: 'the target generates random passwords' },
     ...agendaRows('config').map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),
   ],
@@ -59,20 +64,24 @@ async function exportConfig(item: ExportItem): Promise<void> {
   const bindpass = await bindPasswordOf(item);
   checkLogins(config, bindpass);
   reportRootSchedule(item, config.schedule, settings.disable_automated_rotation);
-  const fields = fieldsOf(config, {
-    // Holdfast refuses an empty password whatever `deny_null_bind` says.
-    settings: () => ({
-      ...storedDirectoryFields({ ...settings, deny_null_bind: true }, bindpass),
-      password_policy: settings.password_policy,
-    }),
-    schedule: { omitted: 'reported above' },
-    rotationUrl: 'rotation_url',
-    passwordLength: OF_THE_ENGINE,
-    usesPhrases: OF_THE_ENGINE,
-    aliasIsBindName: { omitted: 'checked above' },
-    token: IN_TOKEN_FIELDS,
-  });
-  item.put('config', { ...fields, ...(await storedTokenFields(item, 'config', config)) });
+  const fields = await fieldsWithToken(
+    item,
+    config,
+    {},
+    {
+      // Holdfast refuses an empty password whatever `deny_null_bind` says.
+      settings: () => ({
+        ...storedDirectoryFields({ ...settings, deny_null_bind: true }, bindpass),
+        password_policy: settings.password_policy,
+      }),
+      schedule: { omitted: 'reported above' },
+      rotationUrl: 'rotation_url',
+      passwordLength: OF_THE_ENGINE,
+      usesPhrases: OF_THE_ENGINE,
+      aliasIsBindName: { omitted: 'checked above' },
+    },
+  );
+  item.put('config', fields);
   if (settings.case_sensitive_names)
     item.report(
       'warning',
@@ -103,14 +112,4 @@ function checkLogins({ settings, aliasIsBindName }: Config, bindpass: string): v
     throw new Unconvertible(
       'its aliases are named by DN or UPN, so on the target each user would get a new entity, without the restrictions of the former one; rename the aliases to the login names, and set username_as_alias',
     );
-}
-
-async function exportGroup(item: ExportItem): Promise<void> {
-  item.put(`group/${item.name}`, fieldsOf(item.json<Group>(), { policies: 'Policies' }));
-  item.verify(`groups/${item.name}`);
-}
-
-async function exportUser(item: ExportItem): Promise<void> {
-  item.put(`user/${item.name}`, fieldsOf(item.json<User>(), { policies: 'Policies', groups: 'Groups' }));
-  item.verify(`users/${item.name}`);
 }

@@ -1,31 +1,26 @@
 /** The token settings that Vault stores with each role, user or configuration of an auth method. */
 
-import { type OldTokenField, shownOldNames } from '../../../backends/auth/old-token-fields.ts';
-import { shownTokenFields, type TokenParameters } from '../../../backends/auth/token-parameters.ts';
+import {
+  type OldTokenField,
+  shownTokenSettings,
+  type TokenSettings,
+} from '../../../backends/auth/old-token-fields.ts';
+import { TOKEN_TYPES, type TokenParameters } from '../../../backends/auth/token-parameters.ts';
 import { shortRange } from '../../../base/cidr.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 
 /** The stored name of each deprecated field that the method has. It applies while its `token_` counterpart is empty. */
-export type Twins<Old extends OldTokenField> = { readonly [name in Old]?: string };
+export type Twins = { readonly [name in OldTokenField]?: string };
 
-type TokenSettings<Old> = { readonly token: TokenParameters; readonly oldNames: readonly Old[] };
-
-/** The token types, indexed by their stored numbers. */
-export const TOKEN_TYPES = ['default', 'service', 'batch', 'default-service', 'default-batch'] as const;
-
-/** Converts the token settings to the form that a backend stores. `oldNames` are the deprecated fields that a read shows. */
-export function tokenSettings<Old extends OldTokenField>(
-  stored: Stored,
-  twins: Twins<Old> = {},
-): TokenSettings<Old> {
-  const oldNames: Old[] = [];
-  const hasTwin = (name: OldTokenField): name is Old => name in twins;
+/** Converts the token settings to the form that a backend stores. */
+export function tokenSettings(stored: Stored, twins: Twins = {}): TokenSettings {
+  const oldNames: OldTokenField[] = [];
   function either<T extends number | readonly string[]>(name: OldTokenField, read: (field: string) => T): T {
     const current = read(`token_${name}`);
-    if (!hasTwin(name)) return current;
-    const old = read(twins[name] ?? name);
+    if (twins[name] === undefined) return current;
+    const old = read(twins[name]);
     if (!isGiven(old)) return current;
     oldNames.push(name);
     return isGiven(current) ? current : old;
@@ -55,9 +50,8 @@ export function tokenSettings<Old extends OldTokenField>(
 }
 
 /** Converts the token settings to request fields, with durations in seconds. */
-export function tokenFields(stored: Stored, twins: Twins<OldTokenField> = {}): Json {
-  const { token, oldNames } = tokenSettings(stored, twins);
-  return { ...shownTokenFields(token), ...shownOldNames(oldNames, token) };
+export function tokenFields(stored: Stored, twins: Twins = {}): Json {
+  return shownTokenSettings(tokenSettings(stored, twins));
 }
 
 function isGiven(value: number | readonly string[]): boolean {

@@ -1,30 +1,22 @@
 /** Exports a userpass auth mount to Vault or OpenBao. */
 import { USERS, type User } from '../../../backends/auth/userpass/user.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { fieldsOf } from '../../contract/fields.ts';
-import { IN_TOKEN_FIELDS, storedTokenFields } from './token-fields-export.ts';
+import { entrySection } from '../entry-section.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
 import { TWINS } from './userpass.ts';
 
 export const userpassExporter: Exporter = {
-  sections: () => [
-    { keys: USERS, path: (name) => `users/${name}`, export: exportUser, ifLeftOut: 'nothing' },
-  ],
+  sections: () => [entrySection({ keys: USERS, path: 'users/', target: 'user/' }, 'nothing', userFields)],
   // A renewal finds the user by the metadata of the token.
   login: async () => ({}),
 };
 
-async function exportUser(item: ExportItem): Promise<void> {
-  const user = item.json<User>();
-  const path = `users/${item.name}`;
-  item.put(`user/${item.name}`, {
-    ...fieldsOf(user, {
-      passwordHash: (hash) => ({ PasswordHash: toBase64(utf8(hash)) }),
-      passwordTime: { omitted: 'the target does not record it' },
-      token: IN_TOKEN_FIELDS,
-      legacy: IN_TOKEN_FIELDS,
-    }),
-    ...(await storedTokenFields(item, path, { token: user.token, oldNames: user.legacy }, TWINS)),
+function userFields(item: ExportItem): Promise<Json> {
+  const { legacy: oldNames, ...user } = item.json<User>();
+  return fieldsWithToken(item, { ...user, oldNames }, TWINS, {
+    passwordHash: (hash) => ({ PasswordHash: toBase64(utf8(hash)) }),
+    passwordTime: { omitted: 'the target does not record it' },
   });
-  item.verify(path);
 }

@@ -3,12 +3,12 @@
  * lease's data has a `serial` only for an IAM user, and not for STS credentials.
  */
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
-import { KEPT, SETTINGS, type Settings } from '../../../backends/engines/aws/account.ts';
+import { KEPT, SETTINGS, SETTINGS_FIELDS, type Settings } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
 import { LEASE_TIMES, type LeaseTimes } from '../../../backends/engines/aws/lease-config.ts';
 import { SEARCH } from '../../../backends/engines/aws/lost-users.ts';
 import { templateOf } from '../../../backends/engines/aws/names.ts';
-import { ROLES, type Role } from '../../../backends/engines/aws/role.ts';
+import { ROLE_FIELDS, ROLES, type Role } from '../../../backends/engines/aws/role.ts';
 import {
   getStaticKey,
   RETIRED,
@@ -20,9 +20,10 @@ import {
 import { displayTime } from '../../../base/as-migrated.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, goTimeOf, refused } from '../../contract/fields.ts';
+import { asDuration, decisionsOf, fieldsOf, goTimeOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
+import { entrySection } from '../entry-section.ts';
 import { NEVER_MS, SOON_MS, UNFINISHED } from './accounts/passwords-export.ts';
 import { accountSections, mustBeOwn, USER_ID } from './accounts/users-export.ts';
 
@@ -42,8 +43,10 @@ export const awsEngineExporter: Exporter = {
   sections: () => [
     // Without its key, the mount would act with the credentials of the target's server.
     { keys: SETTINGS, path: () => SETTINGS, export: exportAccount, ifLeftOut: 'mount' },
-    { keys: LEASE_TIMES, path: () => LEASE_TIMES, export: exportLeaseTimes, ifLeftOut: 'mount' },
-    { keys: ROLES, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+    entrySection({ keys: LEASE_TIMES }, 'mount', (item) =>
+      fieldsOf(item.json<LeaseTimes>(), { ttlMs: asDuration('Lease'), maxTtlMs: asDuration('LeaseMax') }),
+    ),
+    entrySection({ keys: ROLES, path: 'roles/', target: 'role/' }, 'nothing', roleFields),
     {
       keys: STATIC_ROLES,
       path: (name) => `static-roles/${name}`,
@@ -79,15 +82,11 @@ async function exportAccount(item: ExportItem): Promise<void> {
       previous: refused(UNFINISHED),
     }),
     ...fieldsOf(settings, {
-      region: 'region',
-      iamEndpoint: 'iam_endpoint',
-      stsEndpoint: 'sts_endpoint',
-      stsRegion: 'sts_region',
+      ...decisionsOf(SETTINGS_FIELDS),
       stsFallbacks: (fallbacks) => ({
         sts_fallback_endpoints: fallbacks.map(({ endpoint }) => endpoint),
         sts_fallback_regions: fallbacks.map(({ region }) => region),
       }),
-      retriesMax: 'max_retries',
       usernameTemplate: () => ({ username_template: templateOf(settings) }),
       schedule: reported,
       isScheduleDisabled: reported,
@@ -103,43 +102,19 @@ async function exportAccount(item: ExportItem): Promise<void> {
   item.verify(SETTINGS, { except: ROTATION_FIELDS });
 }
 
-async function exportLeaseTimes(item: ExportItem): Promise<void> {
-  item.put(
-    LEASE_TIMES,
-    fieldsOf(item.json<LeaseTimes>(), { ttlMs: asDuration('Lease'), maxTtlMs: asDuration('LeaseMax') }),
-  );
-  item.verify(LEASE_TIMES);
-}
-
-async function exportRole(item: ExportItem): Promise<void> {
+function roleFields(item: ExportItem): Json {
   const role = item.json<Role>();
-  const path = `roles/${item.name}`;
-  item.put(
-    ROLES + item.name,
-    fieldsOf(role, {
-      types: (types) => ({ credential_types: types, version: 1 }),
-      hasOnePath: (hasOnePath) => ({
-        prohibit_flexible_cred_path: hasOnePath === true || role.types.length > 1,
-      }),
-      policy_arns: 'policy_arns',
-      role_arns: 'role_arns',
-      policy_document: 'policy_document',
-      iam_groups: 'iam_groups',
-      iam_tags: 'iam_tags',
-      session_tags: 'session_tags',
-      external_id: 'external_id',
-      default_sts_ttl: asDuration('default_sts_ttl'),
-      max_sts_ttl: asDuration('max_sts_ttl'),
-      user_path: 'user_path',
-      permissions_boundary_arn: 'permissions_boundary_arn',
-      mfa_serial_number:
-        role.types.join() === 'session_token'
-          ? 'mfa_serial_number'
-          : refused(
-              'Vault asks for the code of mfa_serial_number only with the credential type session_token',
-            ),
-    }),
+  const mfa_serial_number = refused(
+    'Vault asks for the code of mfa_serial_number only with the credential type session_token',
   );
+  const fields = fieldsOf(role, {
+    ...decisionsOf(ROLE_FIELDS),
+    ...(role.types.join() !== 'session_token' && { mfa_serial_number }),
+    types: (types) => ({ credential_types: types, version: 1 }),
+    hasOnePath: (hasOnePath) => ({
+      prohibit_flexible_cred_path: hasOnePath === true || role.types.length > 1,
+    }),
+  });
   if (
     role.types.includes('assumed_role') &&
     role.iam_groups?.length &&
@@ -150,7 +125,7 @@ async function exportRole(item: ExportItem): Promise<void> {
       'warning',
       'if its iam_groups ever have no policies, Vault gives a session all permissions of the IAM role',
     );
-  item.verify(path);
+  return fields;
 }
 
 async function exportStaticRole(item: ExportItem): Promise<void> {

@@ -9,7 +9,7 @@ import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.t
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
 import { getLeaseTimes, lifetimeOf } from '../../../backends/engines/aws/lease-config.ts';
 import { UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
-import { getRole, mfaError, putRole, type Role } from '../../../backends/engines/aws/role.ts';
+import { getRole, mfaError, putRole, ROLE_FIELDS, type Role } from '../../../backends/engines/aws/role.ts';
 import {
   STATIC_KEYS,
   STATIC_ROLES,
@@ -23,6 +23,7 @@ import { registerOrphanLease } from '../../../model/leases/register.ts';
 import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
 import { type Intent, intentSection } from './accounts/intents.ts';
@@ -83,18 +84,7 @@ async function convertRole(item: Item): Promise<void> {
     throw new Unconvertible('its legacy policy is neither an ARN nor JSON');
   // The write checks the name and the type, and prepares the mount for IAM users.
   await item.write(`roles/${item.name}`, { credential_type: isLegacy ? 'iam_user' : types.join() });
-  const given = <T>(names: readonly string[], read: (name: string) => T) =>
-    Object.fromEntries(names.filter((name) => stored.has(name)).map((name) => [name, read(name)]));
-  const role: Role = {
-    types,
-    ...given(
-      ['policy_document', 'user_path', 'permissions_boundary_arn', 'external_id', 'mfa_serial_number'],
-      (name) => stored.text(name),
-    ),
-    ...given(['policy_arns', 'role_arns', 'iam_groups'], (name) => stored.texts(name)),
-    ...given(['iam_tags', 'session_tags'], (name) => stored.pairs(name)),
-    ...given(['default_sts_ttl', 'max_sts_ttl'], (name) => stored.ms(name)),
-  };
+  const role: Role = { types, ...entryOf(ROLE_FIELDS, stored) };
   await storeRole(item, role, stored.flag('prohibit_flexible_cred_path'));
 }
 

@@ -15,14 +15,21 @@ import {
   unpacked,
   withTidyPlaceholders,
 } from '../../../backends/engines/database/dialects/statements.ts';
-import { accountOf, type Role, type StaticRole } from '../../../backends/engines/database/role.ts';
+import {
+  accountOf,
+  ROLE_FIELDS,
+  type Role,
+  type StaticRole,
+} from '../../../backends/engines/database/role.ts';
 import { isPrivateKey } from '../../../backends/engines/database/rsa-key.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import { sameJson, tryParseJson } from '../../../base/json.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { rewritten } from '../auth/pem-export.ts';
 import { putIntent } from './accounts/intents-export.ts';
 import { passwordOf, staticRotationOf, UNFINISHED } from './accounts/passwords-export.ts';
 import { CREDENTIAL_TYPES } from './database.ts';
@@ -31,7 +38,6 @@ type Statements = readonly string[];
 
 export async function exportRole(item: ExportItem): Promise<void> {
   const role = item.json<Role>();
-  const path = `roles/${role.name}`;
   const connection = await getConnection(item.view, role.connection);
   const dialect = connection && dialectOf(connection);
   if (connection?.details.self_managed)
@@ -52,27 +58,21 @@ export async function exportRole(item: ExportItem): Promise<void> {
     rollback: sqlFor(connection, role.rollback),
   };
   const inStatements = { omitted: 'in statements' };
-  item.put(
-    `role/${role.name}`,
-    fieldsOf(role, {
-      name: { omitted: 'in the key' },
-      connection: 'db_name',
-      credential: credentialFields,
-      creation: () => ({ statements }),
-      ...{ revocation: inStatements, renewal: inStatements, rollback: inStatements },
-      ttlMs: asDuration('default_ttl'),
-      maxTtlMs: asDuration('max_ttl'),
-    }),
+  const fields = fieldsOf(role, {
+    ...decisionsOf(ROLE_FIELDS),
+    name: { omitted: 'in the key' },
+    credential: credentialFields,
+    creation: () => ({ statements }),
+    ...{ revocation: inStatements, renewal: inStatements, rollback: inStatements },
+  });
+  item.put(`role/${role.name}`, fields);
+  const except = rewritten(
+    shownFields(ROLE_FIELDS, role),
+    shownFields(ROLE_FIELDS, { ...role, ...statements }),
   );
-  const except = [
-    ...(statements.creation === role.creation ? [] : ['creation_statements']),
-    ...(statements.revocation === role.revocation ? [] : ['revocation_statements']),
-    ...(statements.renewal === role.renewal ? [] : ['renew_statements']),
-    ...(statements.rollback === role.rollback ? [] : ['rollback_statements']),
-  ];
   if (except.length > 0)
     item.report('note', 'its statements are rewritten, so that the target runs the same as Holdfast');
-  item.verify(path, { except });
+  item.verify(item.path, { except });
 }
 
 export async function exportStaticRole(item: ExportItem): Promise<void> {

@@ -2,8 +2,7 @@
  * Converts a database secrets mount from Vault or OpenBao. Statements are not checked: one with a placeholder that Holdfast
  * cannot fill fails when it runs. An intent is Vault's write-ahead entry for an unfinished rotation, and a closed item is one
  * that could not be converted and is kept in a disabled form. `item.keepWith` stores an entry with the closed item at a path, and
- * returns false if there is none. `part` converts one API object unless the operator has excluded it; if that fails, it undoes
- * the writes and reports the path.
+ * returns false if there is none.
  */
 
 import type { Field } from '@holdfast/api';
@@ -28,6 +27,7 @@ import {
   checkStaticCredential,
   getRole,
   getStaticRole,
+  ROLE_FIELDS,
   ROLES,
   type Role,
   STATIC_ROLES,
@@ -40,6 +40,7 @@ import { isPluginName, resolvePlugin, WAS_BUILT_IN } from '../../../model/mounts
 import { fieldValue } from '../../../requests/kernel/validation/fields.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item, Section, SourceLease } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
@@ -196,10 +197,8 @@ async function convertRole(item: Item): Promise<void> {
   // The first versions misspelled two names.
   const isFirstFormat = stored.has('statments');
   const statements = stored.object(isFirstFormat ? 'statments' : 'statements');
-  const role: Role = {
-    name: item.name,
-    connection: stored.text('db_name'),
-    credential: credentialOf(item, stored),
+  const credential = credentialOf(item, stored);
+  const own = entryOf(ROLE_FIELDS, stored, {
     creation: statementsOf(
       statements,
       'creation',
@@ -208,10 +207,8 @@ async function convertRole(item: Item): Promise<void> {
     revocation: statementsOf(statements, 'revocation', 'revocation_statements').filter(Boolean),
     renewal: statementsOf(statements, 'renewal', 'renew_statements'),
     rollback: statementsOf(statements, 'rollback', 'rollback_statements'),
-    ttlMs: stored.ms('default_ttl'),
-    maxTtlMs: stored.ms('max_ttl'),
-  };
-  putJson(item.view, ROLES + item.name, role);
+  });
+  putJson(item.view, ROLES + item.name, { name: item.name, ...own, credential } satisfies Role);
 }
 
 /** Reads a list of statements. It takes precedence over the single string that older versions stored. */

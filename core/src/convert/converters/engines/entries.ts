@@ -12,7 +12,7 @@ import { jsonOf, Stored } from '../../source/stored.ts';
 export function writeSection(
   entries: string,
   path: string,
-  body: (stored: Stored, item: Item) => Json | Promise<Json>,
+  body: (stored: Stored, item: Item) => Json | Promise<Json> = (stored) => stored.rest(),
 ): Section {
   return {
     entries,

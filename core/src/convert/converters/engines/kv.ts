@@ -1,7 +1,6 @@
 /**
  * Converts a KV mount from Vault or OpenBao (the source). In version 1 the storage keys are the paths. Version 2 stores protobuf
- * messages below the mount's backend-aware UUID; the constants here are their schemas. `part` converts one API object unless the
- * operator has excluded it; if that fails, it undoes the writes and reports the path.
+ * messages below the mount's backend-aware UUID; the constants here are their schemas.
  */
 
 import { type Decoded, decode } from '@holdfast/api/protobuf';

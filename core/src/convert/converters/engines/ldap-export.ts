@@ -7,7 +7,7 @@ import { CONNECTIONS, DIRECTORY, getConnection, ROOT } from '../../../backends/d
 import { isSameDn } from '../../../backends/directory/names.ts';
 import type { Config } from '../../../backends/engines/ldap/config.ts';
 import { KEPT } from '../../../backends/engines/ldap/dynamic/kept.ts';
-import { ROLES, type Role } from '../../../backends/engines/ldap/dynamic/role.ts';
+import { ROLE_FIELDS, ROLES, type Role } from '../../../backends/engines/ldap/dynamic/role.ts';
 import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
 import { ACCOUNTS } from '../../../backends/engines/ldap/library/accounts.ts';
 import type { LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
@@ -18,10 +18,11 @@ import { displayTime } from '../../../base/as-migrated.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { storedDirectoryFields } from '../auth/directory-fields-export.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
+import { entrySection } from '../entry-section.ts';
 import { putIntent } from './accounts/intents-export.ts';
 import { passwordOf, staticRotationOf, UNFINISHED } from './accounts/passwords-export.ts';
 import { accountSections, mustBeOwn, USER_ID } from './accounts/users-export.ts';
@@ -33,7 +34,9 @@ const CONFIG = 'config';
 export const ldapEngineExporter: Exporter = {
   sections: () => [
     { keys: CONNECTIONS + DIRECTORY, path: () => CONFIG, export: exportConfig, ifLeftOut: 'nothing' },
-    { keys: ROLES, path: (name) => ROLES + name, export: exportRole, ifLeftOut: 'nothing' },
+    entrySection({ keys: ROLES }, 'nothing', (item) =>
+      fieldsOf(item.json<Role>(), { name: 'name', ...decisionsOf(ROLE_FIELDS) }),
+    ),
     {
       keys: STATIC_ROLES,
       path: (name) => STATIC_ROLES + name,
@@ -92,22 +95,6 @@ async function exportConfig(item: ExportItem): Promise<void> {
   item.verify(CONFIG, {
     except: [...ROTATION_FIELDS, ...(/\s|,$/.test(config.settings.url) ? ['url'] : [])],
   });
-}
-
-async function exportRole(item: ExportItem): Promise<void> {
-  item.put(
-    ROLES + item.name,
-    fieldsOf(item.json<Role>(), {
-      name: 'name',
-      creation: 'creation_ldif',
-      deletion: 'deletion_ldif',
-      rollback: 'rollback_ldif',
-      usernameTemplate: 'username_template',
-      ttlMs: asDuration('default_ttl'),
-      maxTtlMs: asDuration('max_ttl'),
-    }),
-  );
-  item.verify(ROLES + item.name);
 }
 
 async function exportStaticRole(item: ExportItem): Promise<void> {

@@ -11,7 +11,7 @@ import {
   type Loan,
 } from '../../../backends/engines/ldap/library/accounts.ts';
 import { borrowerHash, type LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
-import { type LibrarySet, SETS } from '../../../backends/engines/ldap/library/sets.ts';
+import { type LibrarySet, SET_FIELDS, SETS } from '../../../backends/engines/ldap/library/sets.ts';
 import { toHex, utf8 } from '../../../base/bytes.ts';
 import { base62 } from '../../../base/ids.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -23,7 +23,7 @@ import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { RANDOM_LENGTH, tokenIdOf } from '../../../model/tokens/token-text.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, goTimeOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { LEASES } from '../tokens/source-lease.ts';
 import { isCurrent } from './accounts/passwords-export.ts';
@@ -32,17 +32,8 @@ import { LOAN_TYPE, NO_DELETION } from './ldap.ts';
 
 export async function exportSet(item: ExportItem): Promise<void> {
   const set = item.json<LibrarySet>();
-  const path = SETS + set.name;
-  item.put(
-    path,
-    fieldsOf(set, {
-      name: { omitted: 'in the key' },
-      accounts: 'service_account_names',
-      ttlMs: asDuration('ttl'),
-      maxTtlMs: asDuration('max_ttl'),
-      isCheckInOpen: 'disable_check_in_enforcement',
-    }),
-  );
+  const { path } = item;
+  item.put(path, fieldsOf(set, { name: { omitted: 'in the key' }, ...decisionsOf(SET_FIELDS) }));
   const pace = paceOf(item.env);
   let isSettled = true;
   for (const name of set.accounts) {

@@ -7,6 +7,7 @@
 import { putPassword } from '../../../backends/accounts/password.ts';
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import { DIRECTORY, ROOT } from '../../../backends/directory/connection.ts';
+import { ROLE_FIELDS } from '../../../backends/engines/ldap/dynamic/role.ts';
 import type { User } from '../../../backends/engines/ldap/dynamic/user.ts';
 import {
   ACCOUNTS,
@@ -17,7 +18,7 @@ import {
   storeAccount,
 } from '../../../backends/engines/ldap/library/accounts.ts';
 import { borrowerHash, type LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
-import { type LibrarySet, storeSet } from '../../../backends/engines/ldap/library/sets.ts';
+import { type LibrarySet, SET_FIELDS, storeSet } from '../../../backends/engines/ldap/library/sets.ts';
 import { nameIn } from '../../../backends/engines/ldap/names.ts';
 import { storeStaticRole } from '../../../backends/engines/ldap/static/role.ts';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
@@ -25,6 +26,7 @@ import { EMPTY } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item, SourceLease } from '../../contract/converter.ts';
+import { entryOf, requestOf } from '../../contract/fields.ts';
 import { jsonOf } from '../../source/stored.ts';
 import { directoryFields } from '../auth/directory-fields.ts';
 import { rotationFields } from '../auth/rotation-fields.ts';
@@ -45,8 +47,7 @@ export const ldapEngineConverter: Converter = {
   sections: () => [
     { entries: 'config', path: () => 'config', convert: convertConfig },
     writeSection('role/', 'role/', (stored) => ({
-      default_ttl: stored.seconds('default_ttl'),
-      max_ttl: stored.seconds('max_ttl'),
+      ...requestOf(ROLE_FIELDS, stored),
       ...stored.ignore('name').rest(),
     })),
     { entries: 'static-role/', path: (name) => `static-role/${name}`, convert: convertStaticRole },
@@ -136,14 +137,7 @@ async function readAccounts(item: Item): Promise<void> {
  */
 async function convertSet(item: Item): Promise<void> {
   const { view, env } = item;
-  const stored = item.stored();
-  const set: LibrarySet = {
-    name: nameIn({ fields: item }),
-    accounts: stored.texts('service_account_names'),
-    ttlMs: stored.ms('ttl'),
-    maxTtlMs: stored.ms('max_ttl'),
-    isCheckInOpen: stored.flag('disable_check_in_enforcement'),
-  };
+  const set: LibrarySet = { name: nameIn({ fields: item }), ...entryOf(SET_FIELDS, item.stored()) };
   await storeSet(item, set.name, set, { kind: 'imported', epoch: SOURCE_EPOCH });
   const limitMs = leaseLimitsOf(item).maxTtlMs;
   const maxTtlMs = Math.min(set.maxTtlMs || limitMs, limitMs);

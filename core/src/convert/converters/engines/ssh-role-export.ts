@@ -12,7 +12,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { durationOf, fieldsOf } from '../../contract/fields.ts';
+import { durationOf, fieldsOf, sameNames } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 
 /** The target upgrades a role of an earlier version. */
@@ -46,10 +46,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
 
 function otpFieldsOf(role: OtpRole): Json {
   return fieldsOf(role, {
-    key_type: 'key_type',
-    default_user: 'default_user',
-    allowed_users: 'allowed_users',
-    port: 'port',
+    ...sameNames('key_type', 'default_user', 'allowed_users', 'port'),
     cidr_list: (list) => ({ cidr_list: rangesOf(list) }),
     exclude_cidr_list: (list) => ({ exclude_cidr_list: rangesOf(list) }),
   });
@@ -57,22 +54,12 @@ function otpFieldsOf(role: OtpRole): Json {
 
 function caFieldsOf(item: ExportItem, role: CaRole, issuers: Issuers): Json {
   return fieldsOf(role, {
-    key_type: 'key_type',
-    algorithm_signer: 'algorithm_signer',
-    allow_bare_domains: 'allow_bare_domains',
-    allow_host_certificates: 'allow_host_certificates',
-    allow_subdomains: 'allow_subdomains',
-    allow_user_certificates: 'allow_user_certificates',
-    allow_user_key_ids: 'allow_user_key_ids',
-    allowed_domains: 'allowed_domains',
-    allowed_domains_template: 'allowed_domains_template',
+    ...sameNames('key_type', 'algorithm_signer', 'key_id_format', 'allow_user_key_ids'),
+    ...sameNames('allow_host_certificates', 'allow_bare_domains', 'allow_subdomains'),
+    ...sameNames('allow_user_certificates', 'allowed_users', 'allowed_users_template'),
+    ...sameNames('allowed_domains', 'allowed_domains_template'),
     allowed_user_key_lengths: 'allowed_user_key_types_lengths',
-    allowed_users: 'allowed_users',
-    allowed_users_template: 'allowed_users_template',
-    default_extensions_template: 'default_extensions_template',
-    default_user: 'default_user',
-    default_user_template: 'default_user_template',
-    key_id_format: 'key_id_format',
+    ...sameNames('default_user', 'default_user_template', 'default_extensions_template'),
     allowed_critical_options: (list) => ({ allowed_critical_options: namesOf(list) }),
     allowed_extensions: (list) => ({ allowed_extensions: namesOf(list) }),
     default_critical_options: (options) => ({ default_critical_options: flagsOf(options) }),

@@ -19,6 +19,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { entrySection } from '../entry-section.ts';
 import { CONVERGENT_VERSION, putKeyPolicy } from './key-policy-export.ts';
 import { TYPES, WRAPPING_KEY } from './transit.ts';
 
@@ -28,26 +29,19 @@ const TARGET_ENTRY_BYTES_MAX = 1024 * 1024;
 
 export const transitExporter: Exporter = {
   sections: () => [
-    { keys: 'config/keys', path: () => 'config/keys', export: exportConfig, ifLeftOut: 'mount' },
-    { keys: 'config/cache', path: () => 'cache-config', export: exportCache, ifLeftOut: 'nothing' },
+    entrySection({ keys: 'config/keys' }, 'mount', (item) =>
+      fieldsOf(item.json<Config>(), { disableUpsert: 'disable_upsert' }),
+    ),
+    entrySection({ keys: 'config/cache', path: 'cache-config', target: 'config/cache' }, 'nothing', (item) =>
+      fieldsOf(item.json<Cache>(), { size: 'size' }),
+    ),
     { keys: KEYS, path: (name) => `keys/${name}`, export: exportKey, ifLeftOut: 'nothing' },
     { keys: 'version/', skipped: 'read with their key' },
     { keys: 'wrapping-key', path: () => 'wrapping_key', export: exportWrappingKey, ifLeftOut: 'nothing' },
   ],
 };
 
-async function exportConfig(item: ExportItem): Promise<void> {
-  item.put('config/keys', fieldsOf(item.json<Config>(), { disableUpsert: 'disable_upsert' }));
-  item.verify('config/keys');
-}
-
-async function exportCache(item: ExportItem): Promise<void> {
-  item.put('config/cache', fieldsOf(item.json<Cache>(), { size: 'size' }));
-  item.verify('cache-config');
-}
-
 async function exportKey(item: ExportItem): Promise<void> {
-  const path = `keys/${item.name}`;
   const key = item.json<Key>();
   const fields = policyOf(item, key);
   const versions = await versionsFrom(item.view, key, Math.max(1, key.minAvailableVersion));
@@ -59,7 +53,7 @@ async function exportKey(item: ExportItem): Promise<void> {
       'note',
       'all its versions work, but the target cannot rotate or change it until you raise max_entry_size there; or trim it before the export',
     );
-  item.verify(path, { except: wouldChangeKdf(item, key) ? ['imported_key'] : [] });
+  item.verify(item.path, { except: wouldChangeKdf(item, key) ? ['imported_key'] : [] });
 }
 
 /**
@@ -96,7 +90,6 @@ function policyOf(item: ExportItem, key: Key): Json {
       item.report(
         'note',
         'it arrives as not imported, as after a rotation, because Vault would change its key derivation; import_version no longer works',
-        `keys/${key.name}`,
       );
       return { Imported: false };
     },
@@ -150,7 +143,7 @@ function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
       certificates: AS_IN_BACKUP,
     });
   }
-  for (const [text, kind] of findings) item.report(kind, text, `keys/${key.name}`);
+  for (const [text, kind] of findings) item.report(kind, text);
 }
 
 /** Exports the wrapping key. The target stores it like any transit key, and would upgrade one that has no HMAC key. */

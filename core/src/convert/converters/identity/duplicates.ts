@@ -1,8 +1,7 @@
 /**
  * Resolves duplicates when the identity store is converted from Vault or OpenBao. Bugs of older versions have left names and
  * aliases that are equal, or differ only in case. In Holdfast each must be unique. An alias that cannot be converted is closed:
- * it is reported, and the entity or auth mount through which it would grant access is disabled. `part` converts one API object
- * unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
+ * it is reported, and the entity or auth mount through which it would grant access is disabled.
  */
 
 import { getEntity, saveEntity } from '../../../model/identity/entity.ts';

@@ -1,8 +1,7 @@
 /**
  * Converts entities and their aliases from Vault or OpenBao. Each item is one of 256 storage buckets. An entity's local aliases
  * are in the bucket with the same number in another folder. An earlier entity with the same alias is merged into the later one,
- * which is its successor. An entity whose name cannot be made unique safely is disabled, and reported as closed. `part` converts
- * one API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
+ * which is its successor. An entity whose name cannot be made unique safely is disabled, and reported as closed.
  */
 import type { Decoded } from '@holdfast/api/protobuf';
 import type { Bytes } from '../../../base/bytes.ts';

@@ -1,7 +1,6 @@
 /**
  * Converts the TOTP secrets of an entity from Vault or OpenBao. Vault keeps the key of a destroyed secret, so only the keys that
- * the entity lists are converted. `part` converts one API object unless the operator has excluded it; if that fails, it undoes
- * the writes and reports the path.
+ * the entity lists are converted.
  */
 import type { Decoded } from '@holdfast/api/protobuf';
 import { usableMethod } from '../../../model/identity/mfa/methods.ts';

@@ -24,12 +24,12 @@ import {
   scopes,
   type Table,
 } from '../../../backends/engines/identity/oidc/provider/entries.ts';
-import { type OidcRole, ROLES } from '../../../backends/engines/identity/oidc/role-entry.ts';
+import { type OidcRole, ROLE_FIELDS, ROLES } from '../../../backends/engines/identity/oidc/role-entry.ts';
 import { fromBase64 } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, goTimeOf } from '../../contract/fields.ts';
+import { asDuration, decisionsOf, fieldsOf, goTimeOf, sameNames } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { idInTarget } from './names-export.ts';
 import { PROVIDER_KEYS, PUBLIC_CLIENT } from './oidc-provider.ts';
@@ -121,13 +121,7 @@ function privateJwk({ env }: ExportItem, { publicKey, privateKey }: KeyPair): Js
 }
 
 async function writeRole(item: ExportItem, name: string, role: OidcRole): Promise<void> {
-  const fields = fieldsOf(role, {
-    key: 'key',
-    template: 'template',
-    ttlMs: asDuration('token_ttl'),
-    clientId: 'client_id',
-  });
-  item.put(TOKEN_KEYS.roles + name, fields);
+  item.put(TOKEN_KEYS.roles + name, fieldsOf(role, decisionsOf(ROLE_FIELDS)));
   item.verify(`oidc/role/${name}`);
 }
 
@@ -141,10 +135,7 @@ async function writeAssignment(item: ExportItem, name: string, assignment: Assig
 }
 
 async function writeScope(item: ExportItem, name: string, scope: Scope): Promise<void> {
-  item.put(
-    PROVIDER_KEYS.scopes + name,
-    fieldsOf(scope, { template: 'template', description: 'description' }),
-  );
+  item.put(PROVIDER_KEYS.scopes + name, fieldsOf(scope, sameNames('template', 'description')));
   item.verify(`oidc/scope/${name}`);
 }
 

@@ -1,7 +1,6 @@
 /**
  * Converts the OIDC provider from Vault or OpenBao. References are not checked: one to a deleted entity, or to an excluded
- * assignment or scope, grants nothing. `part` converts one API object unless the operator has excluded it; if that fails, it
- * undoes the writes and reports the path.
+ * assignment or scope, grants nothing.
  */
 import {
   ALLOW_ALL,

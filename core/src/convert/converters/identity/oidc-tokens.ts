@@ -11,9 +11,10 @@ import {
   type PublicKey,
   putNamedKey,
 } from '../../../backends/engines/identity/oidc/named-key.ts';
-import { putRole } from '../../../backends/engines/identity/oidc/role-entry.ts';
+import { putRole, ROLE_FIELDS } from '../../../backends/engines/identity/oidc/role-entry.ts';
 import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import type { Item, Section } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
 
@@ -54,12 +55,7 @@ async function convertConfig(item: Item): Promise<void> {
 
 async function convertRole(item: Item): Promise<void> {
   const stored = item.stored();
-  const role = {
-    key: await keyNameOf(item, stored),
-    template: stored.text('template'),
-    ttlMs: stored.ms('token_ttl'),
-    clientId: stored.text('client_id'),
-  };
+  const role = entryOf(ROLE_FIELDS, stored, { key: await keyNameOf(item, stored) });
   putRole(item.tx, item.name, role, undefined);
 }
 

@@ -1,7 +1,6 @@
 /**
  * Converts audit devices and audited headers from Vault or OpenBao. Devices keep their salts, so that old and new logs have the
- * same hashes. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes and
- * reports the path. `mustBeTaken` fails if a stored field is set and was never read.
+ * same hashes. `mustBeTaken` fails if a stored field is set and was never read.
  */
 import { text } from '../../../base/bytes.ts';
 import { setAuditedHeader } from '../../../model/audit/headers.ts';

@@ -1,8 +1,7 @@
 /**
  * Converts the plugin catalog of Vault or OpenBao (the source), and determines which plugin ran a mount. No plugin is started.
  * Restoring a snapshot already gives root access, so the snapshot's registrations grant nothing more: they must pass the checks
- * of the API, and can only name files in `plugin_directory`. `part` converts one API object unless the operator has excluded it;
- * if that fails, it undoes the writes and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
+ * of the API, and can only name files in `plugin_directory`. `mustBeTaken` fails if a stored field is set and was never read.
  */
 import { builtInPlugin } from '../../../backends/engines/database/plugins.ts';
 import { toHex } from '../../../base/bytes.ts';

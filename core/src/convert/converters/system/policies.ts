@@ -1,7 +1,6 @@
 /**
  * Converts ACL policies and password policies from Vault or OpenBao (the source). An ACL policy that cannot be converted is
- * stored as closed, and then grants nothing. `part` converts one API object unless the operator has excluded it; if that fails,
- * it undoes the writes and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
+ * stored as closed, and then grants nothing. `mustBeTaken` fails if a stored field is set and was never read.
  */
 import { vaultSemantics } from '@holdfast/api/policy-semantics';
 import { paceOf, runPaced } from '../../../base/pace.ts';

@@ -1,7 +1,4 @@
-/**
- * Converts server-wide settings from Vault or OpenBao: CORS, UI headers, autopilot, key rotation and the group policy mode.
- * `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
- */
+/** Converts server-wide settings from Vault or OpenBao: CORS, UI headers, autopilot, key rotation and the group policy mode. */
 import { parseDuration } from '../../../base/time.ts';
 import {
   type AutopilotSettings,

@@ -1,7 +1,6 @@
 /**
  * Converts the plugin catalog, namespaces and mounts of Vault or OpenBao (the source). This is one step, which runs before the
- * converters of the mounts. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the
- * writes and reports the path.
+ * converters of the mounts.
  */
 import { namespaceId } from '../../../base/namespace.ts';
 import type { SourceNamespace } from '../../contract/converter.ts';

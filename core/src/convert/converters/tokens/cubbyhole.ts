@@ -1,7 +1,6 @@
 /**
  * Converts cubbyholes, and the wrapped responses in them, from Vault or OpenBao. A cubbyhole's folder does not name its token, so
- * the conversion of each live token records its folders in a temporary index (`indexCubbyhole`). `part` converts one API object
- * unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
+ * the conversion of each live token records its folders in a temporary index (`indexCubbyhole`).
  */
 import { sameValue, utf8 } from '../../../base/bytes.ts';
 import { cubbyholePrefix } from '../../../model/tokens/keys.ts';

@@ -2,8 +2,7 @@
  * Converts the lease of a secret from Vault or OpenBao, under the same ID. One that has expired, or whose token is dead, is
  * converted too: its secret may still exist in a database or a cloud. It is stored as revoked, so it gets no renewal and no
  * extension after a failover, and the expiry job revokes the secret. The holder is the token that a lease belongs to. A lease
- * whose data cannot be converted is closed: it is kept in the source's form, with the mount type UNCONVERTED. `part` converts one
- * API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path. `mustBeTaken` fails
+ * whose data cannot be converted is closed: it is kept in the source's form, with the mount type UNCONVERTED. `mustBeTaken` fails
  * if a stored field is set and was never read.
  */
 

@@ -2,8 +2,9 @@
  * Converts token roles from Vault or OpenBao. They are stored directly, because Vault serves combinations that it would refuse to
  * write today.
  */
-import { putRole } from '../../../backends/auth/token/role.ts';
+import { putRole, ROLE_FIELDS } from '../../../backends/auth/token/role.ts';
 import type { Item } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { tokenSettings } from '../auth/token-fields.ts';
 
 export const TOKEN_ROLES = 'sys/token/roles/';
@@ -13,21 +14,10 @@ export async function convertRole(item: Item): Promise<void> {
   // The token store applies no `token_ttl`, `token_max_ttl` or `token_policies`.
   const { token, oldNames } = tokenSettings(stored, { period: 'period', bound_cidrs: 'bound_cidrs' });
   const oldMaxTtlMs = stored.ms('explicit_max_ttl');
-  await putRole(item.tx, {
-    name: item.name,
-    allowedPolicies: stored.texts('allowed_policies'),
-    allowedPoliciesGlob: stored.texts('allowed_policies_glob'),
-    disallowedPolicies: stored.texts('disallowed_policies'),
-    disallowedPoliciesGlob: stored.texts('disallowed_policies_glob'),
-    allowedEntityAliases: stored.texts('allowed_entity_aliases'),
-    orphan: stored.flag('orphan'),
-    renewable: stored.flag('renewable'),
-    pathSuffix: stored.text('path_suffix'),
+  const role = entryOf(ROLE_FIELDS, stored, {
     type: token.type === 'default' ? 'default-service' : token.type,
     periodMs: token.periodMs,
     explicitMaxTtlMs: token.explicitMaxTtlMs || oldMaxTtlMs,
-    numUses: token.numUses,
-    noDefaultPolicy: token.noDefaultPolicy,
     boundCidrs: token.boundCidrs,
     old: {
       periodMs: oldNames.includes('period') ? token.periodMs : 0,
@@ -35,4 +25,5 @@ export async function convertRole(item: Item): Promise<void> {
       boundCidrs: oldNames.includes('bound_cidrs') ? token.boundCidrs : [],
     },
   });
+  await putRole(item.tx, { name: item.name, ...role });
 }

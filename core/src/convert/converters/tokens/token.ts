@@ -1,7 +1,6 @@
 /**
  * Converts a service token and its lease from Vault or OpenBao. Their entry holds the plaintext of the token and of its parent,
- * from which Holdfast's storage IDs are derived. `part` converts one API object unless the operator has excluded it; if that
- * fails, it undoes the writes and reports the path. `mustBeTaken` fails if a stored field is set and was never read.
+ * from which Holdfast's storage IDs are derived. `mustBeTaken` fails if a stored field is set and was never read.
  */
 
 import { isObject } from '@holdfast/api/values';

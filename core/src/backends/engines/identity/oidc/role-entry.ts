@@ -1,15 +1,21 @@
 /** Roles of identity tokens, at `shared/identity/oidc/role/<name>`. */
+import { identityOidcRole } from '@holdfast/api/endpoints/identity-oidc';
+import { type Entry, rowsOf, SAME } from '../../../../model/logical/field-table.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import { moveKeyUser } from './named-key.ts';
 
-export type OidcRole = {
+const field = rowsOf(identityOidcRole.fields);
+
+export const ROLE_FIELDS = {
   /** Name of the key that signs. */
-  readonly key: string;
-  readonly template: string;
-  readonly ttlMs: number;
-  readonly clientId: string;
+  key: field('key', { vault: SAME }),
+  template: field('template', { vault: SAME }),
+  ttlMs: field('ttl', { vault: 'token_ttl' }),
+  clientId: field('client_id', { vault: SAME }),
 };
+
+export type OidcRole = Entry<typeof ROLE_FIELDS>;
 
 export const ROLES = 'shared/identity/oidc/role/';
 

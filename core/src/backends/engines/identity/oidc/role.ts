@@ -7,11 +7,13 @@ import { stepMeter } from '../../../../base/step-meter.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../model/logical/external-call.ts';
+import { shownFields, withGiven } from '../../../../model/logical/field-table.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
+import { seconds } from '../../../accounts/schedule.ts';
 import { checkPlainName } from '../name.ts';
 import { checkClaims, plainTemplate } from './claims.ts';
 import { ensurePairs, generatePairs, getNamedKey, lackingPairs, type NamedKey } from './named-key.ts';
-import { deleteRole, getRole, listRoles, type OidcRole, putRole } from './role-entry.ts';
+import { deleteRole, getRole, listRoles, type OidcRole, putRole, ROLE_FIELDS } from './role-entry.ts';
 
 const CLIENT_ID_LENGTH = 26;
 
@@ -24,9 +26,7 @@ export const oidcRoleRoute = route(
   {
     read: async ({ tx, fields }) => {
       const role = await getRole(tx, fields.name);
-      if (role === undefined) return {};
-      const { clientId, key, template, ttlMs } = role;
-      return { data: { client_id: clientId, key, template, ttl: Math.floor(ttlMs / 1000) } };
+      return role === undefined ? {} : { data: shownFields(ROLE_FIELDS, role, seconds) };
     },
     update: withExternalCall({
       prepare: async (call) => lackingPairs((await changeOf(call)).key),
@@ -52,20 +52,14 @@ export const oidcRoleRoute = route(
 type Change = { readonly before: OidcRole | undefined; readonly role: OidcRole; readonly key: NamedKey };
 
 /** Applies a write to a role, and returns it with the key that it names. Throws Refusal 400 if it is invalid. */
-async function changeOf({
-  tx,
-  env,
-  fields,
-  given,
-  request,
-}: Context<typeof identityOidcRole>): Promise<Change> {
+async function changeOf(call: Context<typeof identityOidcRole>): Promise<Change> {
+  const { tx, env, fields, request } = call;
   checkPlainName(fields.name);
   const before = await getRole(tx, fields.name);
-  const keyName = fields.key ?? before?.key ?? '';
+  const { key: keyName, template: given, ttlMs } = withGiven(ROLE_FIELDS, before, call);
   if (keyName === '') throw badRequest('the key parameter is required');
-  const template = plainTemplate(fields.template ?? before?.template ?? '');
+  const template = plainTemplate(given);
   checkClaims(template, env.clock.now(), stepMeter(request.charge));
-  const ttlMs = before === undefined || given.has('ttl') ? fields.ttl : before.ttlMs;
   checkDuration('ttl', ttlMs);
   const key = await getNamedKey(tx, keyName);
   if (key === undefined) throw badRequest(`cannot find key "${keyName}"`);

@@ -1,22 +1,28 @@
 /** A dynamic role as it is stored. */
 
+import { ldapRole } from '@holdfast/api/endpoints/ldap';
+import { fromBase64, tryText } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
+import { type Entry, rowsOf, SAME } from '../../../../model/logical/field-table.ts';
 import { getFrozenJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
 import { parseDn } from '../../../directory/names.ts';
 import { changesOf, type Values } from './templates.ts';
 
-export type Role = {
-  readonly name: string;
-  readonly creation: string;
-  readonly deletion: string;
-  readonly rollback: string;
+const field = rowsOf(ldapRole.fields);
+
+export const ROLE_FIELDS = {
+  creation: field('creation_ldif', { vault: SAME, parse: decoded }),
+  deletion: field('deletion_ldif', { vault: SAME, parse: decoded }),
+  rollback: field('rollback_ldif', { vault: SAME, parse: decoded }),
   /** '' for Vault's default. */
-  readonly usernameTemplate: string;
+  usernameTemplate: field('username_template', { vault: SAME }),
   /** 0 uses the mount's. */
-  readonly ttlMs: number;
-  readonly maxTtlMs: number;
+  ttlMs: field('default_ttl', { vault: SAME }),
+  maxTtlMs: field('max_ttl', { vault: SAME }),
 };
+
+export type Role = Entry<typeof ROLE_FIELDS> & { readonly name: string };
 
 /** Where a role's users are: the entries directly below `parent` whose RDN has the `attribute` with `before`, a name, and `after`. */
 export type UserLocation = {
@@ -65,4 +71,10 @@ export function userLocationOf(env: Env, role: Role): UserLocation | undefined {
       return { parent, attribute: first.type, before, after };
   }
   return undefined;
+}
+
+/** LDIF has a colon, so it is never base64 itself. */
+function decoded(ldif: string): string {
+  const bytes = fromBase64(ldif.replace(/\s/g, ''));
+  return (bytes && tryText(bytes)) ?? ldif;
 }

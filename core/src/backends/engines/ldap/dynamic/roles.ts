@@ -1,17 +1,18 @@
 /** role/{name}. */
 
 import { ldapRole } from '@holdfast/api/endpoints/ldap';
-import { fromBase64, tryText, utf8 } from '../../../../base/bytes.ts';
+import { utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
+import { shownFields, withGiven } from '../../../../model/logical/field-table.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
 import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
-import { getRole, ROLES, type Role, sampleValues, templateOf, userLocationOf } from './role.ts';
+import { getRole, ROLE_FIELDS, ROLES, type Role, sampleValues, templateOf, userLocationOf } from './role.ts';
 import { changesOf } from './templates.ts';
 import { checkUsername } from './user.ts';
 
@@ -21,12 +22,6 @@ const NO_USER_LOCATION =
   'creation_ldif adds no entry whose RDN holds {{.Username}}. The engine cannot find such users after a failover that loses their leases.';
 /** Leaves room for the rest of a user's name. */
 const SAMPLE_NAME_LENGTH_MAX = 64;
-
-/** LDIF has a colon, so it is never base64 itself. */
-function decoded(ldif: string | undefined): string | undefined {
-  const bytes = ldif === undefined ? undefined : fromBase64(ldif.replace(/\s/g, ''));
-  return (bytes && tryText(bytes)) ?? ldif;
-}
 
 /**
  * Validates a role and returns its warnings. Throws Refusal 400 if it cannot work. Only a new role's name is checked, because no
@@ -47,19 +42,11 @@ function warningsOf(env: Env, role: Role, isNew: boolean): readonly string[] {
 }
 
 async function update(call: Call): Promise<Response> {
-  const { view, fields, env } = call;
+  const { view, env } = call;
   const name = nameIn(call);
   const old = await getRole(view, name);
   checkNewName(call, old);
-  const role: Role = {
-    name,
-    creation: decoded(fields.creation_ldif) ?? old?.creation ?? '',
-    deletion: decoded(fields.deletion_ldif) ?? old?.deletion ?? '',
-    rollback: decoded(fields.rollback_ldif) ?? old?.rollback ?? '',
-    usernameTemplate: fields.username_template ?? old?.usernameTemplate ?? '',
-    ttlMs: fields.default_ttl ?? old?.ttlMs ?? 0,
-    maxTtlMs: fields.max_ttl ?? old?.maxTtlMs ?? 0,
-  };
+  const role: Role = { name, ...withGiven(ROLE_FIELDS, old, call) };
   const warnings = warningsOf(env, role, old === undefined && !call.isConversion);
   putJson(view, ROLES + name, role);
   return warnedWith200(warnings);
@@ -67,17 +54,7 @@ async function update(call: Call): Promise<Response> {
 
 async function read(call: Call): Promise<Response> {
   const role = await getRole(call.view, nameIn(call));
-  if (role === undefined) return {};
-  return {
-    data: {
-      creation_ldif: role.creation,
-      deletion_ldif: role.deletion,
-      rollback_ldif: role.rollback,
-      username_template: role.usernameTemplate,
-      default_ttl: seconds(role.ttlMs),
-      max_ttl: seconds(role.maxTtlMs),
-    },
-  };
+  return role === undefined ? {} : { data: shownFields(ROLE_FIELDS, role, seconds) };
 }
 
 async function remove(call: Call): Promise<Response> {

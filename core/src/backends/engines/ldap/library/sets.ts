@@ -7,6 +7,7 @@ import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
+import { type Entry, rowsOf, SAME, shownFields, withGiven } from '../../../../model/logical/field-table.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -21,15 +22,18 @@ import { accountId, checkAccountName, manage, refuseManaged } from '../managed.t
 import { checkNewName, existsBelow, listBelow, nameIn } from '../names.ts';
 import { accountKeyOf, getAccount, prepareForCheckOut, storeAccount } from './accounts.ts';
 
-export type LibrarySet = {
-  readonly name: string;
-  readonly accounts: readonly string[];
+const field = rowsOf(ldapLibrary.fields);
+
+export const SET_FIELDS = {
+  accounts: field('service_account_names', { vault: SAME }),
   /** 0 uses the mount's. */
-  readonly ttlMs: number;
-  readonly maxTtlMs: number;
-  /** disable_check_in_enforcement: any caller may check an account in. */
-  readonly isCheckInOpen: boolean;
+  ttlMs: field('ttl', { vault: SAME }),
+  maxTtlMs: field('max_ttl', { vault: SAME }),
+  /** Any caller may check an account in. */
+  isCheckInOpen: field('disable_check_in_enforcement', { vault: SAME }),
 };
+
+export type LibrarySet = Entry<typeof SET_FIELDS> & { readonly name: string };
 
 type Call = Context<typeof ldapLibrary>;
 /** The initial state of an added account: `rotating` gets a new password, and `imported` keeps its present one. */
@@ -72,26 +76,14 @@ export async function storeSet(
 }
 
 async function prepareWrite(call: Call) {
-  const { view, fields, given, env } = call;
+  const { view, fields, env } = call;
   const name = nameIn(call);
   // Its check-in would have the path of a forced one.
   if (name.startsWith('manage/')) throw badRequest('the name of a library set cannot begin with "manage/"');
   const old = await getSet(view, name);
   checkNewName(call, old);
   const root = await needRoot(view);
-  const chosen = <T>(field: string, value: T, stored: T | undefined) =>
-    given.has(field) ? value : (stored ?? value);
-  const set: LibrarySet = {
-    name,
-    accounts: fields.service_account_names ?? old?.accounts ?? [],
-    ttlMs: chosen('ttl', fields.ttl, old?.ttlMs),
-    maxTtlMs: chosen('max_ttl', fields.max_ttl, old?.maxTtlMs),
-    isCheckInOpen: chosen(
-      'disable_check_in_enforcement',
-      fields.disable_check_in_enforcement,
-      old?.isCheckInOpen,
-    ),
-  };
+  const set: LibrarySet = { name, ...withGiven(SET_FIELDS, old, call) };
   checkSet(set, old);
   const ids = set.accounts.map((account) => accountId(env, account));
   if (new Set(ids).size < ids.length) throw badRequest('service_account_names has an account twice');
@@ -149,15 +141,7 @@ async function write({ root, old, set, added, state }: SetChange, external: Exte
 
 async function read(call: Call): Promise<Response> {
   const set = await getSet(call.view, nameIn(call));
-  if (set === undefined) return {};
-  return {
-    data: {
-      service_account_names: set.accounts,
-      ttl: seconds(set.ttlMs),
-      max_ttl: seconds(set.maxTtlMs),
-      disable_check_in_enforcement: set.isCheckInOpen,
-    },
-  };
+  return set === undefined ? {} : { data: shownFields(SET_FIELDS, set, seconds) };
 }
 
 export const setRoute = route(

@@ -1,7 +1,4 @@
-/**
- * Converts a PKI mount's ACME accounts, their completed orders, and unused EAB keys from Vault or OpenBao. `part` converts one
- * API object unless the operator has excluded it; if that fails, it undoes the writes and reports the path.
- */
+/** Converts a PKI mount's ACME accounts, their completed orders, and unused EAB keys from Vault or OpenBao. */
 
 import { putExternalKey } from '../../../../backends/engines/pki/acme/external-accounts.ts';
 import { clientKey } from '../../../../backends/engines/pki/acme/jws.ts';

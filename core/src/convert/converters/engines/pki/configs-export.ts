@@ -8,10 +8,12 @@ import { crlConfig } from '../../../../backends/engines/pki/crl-store.ts';
 import { autoTidyConfig, ENABLED_TIME } from '../../../../backends/engines/pki/tidy-job.ts';
 import { getRun } from '../../../../backends/engines/pki/tidy-run.ts';
 import { clusterConfig, urlConfig } from '../../../../backends/engines/pki/urls.ts';
+import type { Json } from '../../../../model/logical/request.ts';
 import { isSplit } from '../../../../model/mounts/split-view.ts';
 import { getJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ExportItem, ExportSection } from '../../../contract/exporter.ts';
-import { asDuration, fieldsOf, goTimeOf } from '../../../contract/fields.ts';
+import { asDuration, fieldsOf, goTimeOf, sameNames } from '../../../contract/fields.ts';
+import { entrySection } from '../../entry-section.ts';
 
 /** OpenBao's fixed limit: 90 days. */
 const ACME_TTL_MS = 90 * 24 * 3_600_000;
@@ -29,9 +31,11 @@ const ENTERPRISE_TIDY = [
 ];
 
 export const configExports: readonly ExportSection[] = [
-  { keys: 'config/cluster', path: () => 'config/cluster', export: exportCluster, ifLeftOut: 'nothing' },
+  entrySection({ keys: 'config/cluster' }, 'nothing', async ({ view }) =>
+    fieldsOf(await clusterConfig.get(view), sameNames('path', 'aia_path')),
+  ),
   // Without its URLs, clients would not look for the revocation of a new certificate.
-  { keys: 'config/urls', path: () => 'config/urls', export: exportUrls, ifLeftOut: 'mount' },
+  entrySection({ keys: 'config/urls', target: 'urls' }, 'mount', urlFields),
   { keys: 'config/crl', skipped: 'exported for every mount, because Vault has other defaults' },
   { keys: 'config/acme', path: () => 'config/acme', export: exportAcmeConfig, ifLeftOut: 'nothing' },
   { keys: 'config/auto-tidy', path: () => 'config/auto-tidy', export: exportAutoTidy, ifLeftOut: 'nothing' },
@@ -42,15 +46,9 @@ export const configExports: readonly ExportSection[] = [
 export async function exportCrlConfig(item: ExportItem): Promise<void> {
   const config = await crlConfig.get(item.view);
   const fields = fieldsOf(config, {
-    expiry: 'expiry',
-    disable: 'disable',
-    auto_rebuild: 'auto_rebuild',
-    auto_rebuild_grace_period: 'auto_rebuild_grace_period',
-    enable_delta: 'enable_delta',
-    delta_rebuild_interval: 'delta_rebuild_interval',
+    ...sameNames('expiry', 'disable', 'auto_rebuild', 'auto_rebuild_grace_period'),
+    ...sameNames('enable_delta', 'delta_rebuild_interval', 'ocsp_disable', 'ocsp_expiry'),
     max_crl_entries: (limit) => ({ max_crl_entries: limit || -1 }),
-    ocsp_disable: 'ocsp_disable',
-    ocsp_expiry: 'ocsp_expiry',
     unified_crl: ENTERPRISE_ONLY,
     unified_crl_on_existing_paths: ENTERPRISE_ONLY,
     cross_cluster_revocation: ENTERPRISE_ONLY,
@@ -75,22 +73,11 @@ export async function exportCrlConfig(item: ExportItem): Promise<void> {
     );
 }
 
-async function exportCluster(item: ExportItem): Promise<void> {
-  const config = await clusterConfig.get(item.view);
-  item.put('config/cluster', fieldsOf(config, { path: 'path', aia_path: 'aia_path' }));
-  item.verify('config/cluster');
-}
-
-async function exportUrls(item: ExportItem): Promise<void> {
-  const fields = fieldsOf(await urlConfig.get(item.view), {
-    issuing_certificates: 'issuing_certificates',
-    crl_distribution_points: 'crl_distribution_points',
-    delta_crl_distribution_points: 'delta_crl_distribution_points',
-    ocsp_servers: 'ocsp_servers',
-    enable_templating: 'enable_templating',
+async function urlFields({ view }: ExportItem): Promise<Json> {
+  return fieldsOf(await urlConfig.get(view), {
+    ...sameNames('issuing_certificates', 'crl_distribution_points', 'delta_crl_distribution_points'),
+    ...sameNames('ocsp_servers', 'enable_templating'),
   });
-  item.put('urls', fields);
-  item.verify('config/urls');
 }
 
 async function exportAcmeConfig(item: ExportItem): Promise<void> {
@@ -104,13 +91,9 @@ async function exportAcmeConfig(item: ExportItem): Promise<void> {
   const fields = fieldsOf(config, {
     enabled: (enabled) => ({ enabled: enabled && ignored.length === 0 }),
     eab_policy: 'eab_policy_name',
-    default_directory_policy: 'default_directory_policy',
-    allowed_roles: 'allowed_roles',
+    ...sameNames('default_directory_policy', 'allowed_roles', 'allow_role_ext_key_usage', 'dns_resolver'),
     allowed_issuers: 'allowed_issuers=',
-    allow_role_ext_key_usage: 'allow_role_ext_key_usage',
-    dns_resolver: 'dns_resolver',
-    challenge_permitted_ip_ranges: 'challenge_permitted_ip_ranges',
-    challenge_excluded_ip_ranges: 'challenge_excluded_ip_ranges',
+    ...sameNames('challenge_permitted_ip_ranges', 'challenge_excluded_ip_ranges'),
     max_ttl: asDuration('max_ttl'),
   });
   item.put('config/acme', fields);
@@ -137,14 +120,9 @@ async function exportAcmeConfig(item: ExportItem): Promise<void> {
 
 async function exportAutoTidy(item: ExportItem): Promise<void> {
   const fields = fieldsOf(await autoTidyConfig.get(item.view), {
-    enabled: 'enabled',
+    ...sameNames('enabled', 'tidy_cert_store', 'tidy_revoked_certs', 'tidy_revoked_cert_issuer_associations'),
     interval_duration: asDuration('interval_duration'),
-    tidy_cert_store: 'tidy_cert_store',
-    tidy_revoked_certs: 'tidy_revoked_certs',
-    tidy_revoked_cert_issuer_associations: 'tidy_revoked_cert_issuer_associations',
-    tidy_expired_issuers: 'tidy_expired_issuers',
-    tidy_acme: 'tidy_acme',
-    tidy_move_legacy_ca_bundle: 'tidy_move_legacy_ca_bundle',
+    ...sameNames('tidy_expired_issuers', 'tidy_acme', 'tidy_move_legacy_ca_bundle'),
     tidy_cert_metadata: ENTERPRISE_ONLY,
     tidy_revocation_queue: ENTERPRISE_ONLY,
     tidy_cross_cluster_revoked_certs: ENTERPRISE_ONLY,
@@ -156,8 +134,7 @@ async function exportAutoTidy(item: ExportItem): Promise<void> {
     pause_duration: asDuration('pause_duration'),
     min_startup_backoff_duration: asDuration('min_startup_backoff_duration'),
     max_startup_backoff_duration: asDuration('max_startup_backoff_duration'),
-    maintain_stored_certificate_counts: 'maintain_stored_certificate_counts',
-    publish_stored_certificate_count_metrics: 'publish_stored_certificate_count_metrics',
+    ...sameNames('maintain_stored_certificate_counts', 'publish_stored_certificate_count_metrics'),
   });
   const isOpenBao = item.target.product === 'openbao';
   item.put('config/auto-tidy', { ...fields, ...(isOpenBao && { page_size: TIDY_PAGE_SIZE }) });

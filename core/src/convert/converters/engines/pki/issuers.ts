@@ -21,11 +21,12 @@ import { certificateIn } from '../../../../backends/engines/pki/encoding.ts';
 import { withTimeTexts } from '../../../../base/as-migrated.ts';
 import type { Certificate } from '../../../../base/x509/certificate.ts';
 import type { Item, Section } from '../../../contract/converter.ts';
+import { entryOf } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import type { Stored } from '../../../source/stored.ts';
 import { sha256Hex, storedAt } from '../entries.ts';
 import { revocationTimeOf } from './certificates.ts';
-import { choiceOf, settingsOf } from './settings.ts';
+import { choiceOf } from './settings.ts';
 
 export const MIGRATION_LOG = 'config/legacyMigrationBundleLog';
 
@@ -81,8 +82,8 @@ async function convertIssuer(item: Item): Promise<void> {
   const stored = item.stored().ignore('id', 'key_id', 'ca_chain', 'serial_number', 'last_modified');
   const certificate = certificateIn(stored.text('certificate'));
   const urls = stored.object('aia_uris');
-  const { issuer_name: name, ...settings } = settingsOf(ISSUER_SETTINGS, stored, {
-    ...settingsOf(URL_FIELDS, urls),
+  const { issuer_name: name, ...settings } = entryOf(ISSUER_SETTINGS, stored, {
+    ...entryOf(URL_FIELDS, urls),
     enable_aia_url_templating: urls.flag('enable_templating'),
     issuer_name: stored.text('name'),
     usage: usagesOf(stored, certificate),

@@ -8,10 +8,11 @@ import { isIdentifier } from '../../../../base/identifier.ts';
 import { parseDuration } from '../../../../base/time.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { Item, Section } from '../../../contract/converter.ts';
+import { entryOf } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import type { Stored } from '../../../source/stored.ts';
 import { dropSwitches } from '../entries.ts';
-import { choiceOf, settingsOf } from './settings.ts';
+import { choiceOf } from './settings.ts';
 
 const USUAL_KEY_BITS: ReadonlyMap<string, number> = new Map([
   ['rsa', 2048],
@@ -39,7 +40,7 @@ async function convertRole(item: Item): Promise<void> {
     'allow_globs_in_identity_templates',
   );
   const keyType = choiceOf('key_type', stored.text('key_type'), ['rsa', 'ec', 'ed25519', 'any']);
-  const role: Role = settingsOf(ROLE_SETTINGS, stored, {
+  const role: Role = entryOf(ROLE_SETTINGS, stored, {
     ...upgraded(stored),
     key_bits: stored.number('key_bits') || (USUAL_KEY_BITS.get(keyType) ?? 0),
     signature_bits:

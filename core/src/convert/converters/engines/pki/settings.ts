@@ -4,34 +4,19 @@
  * deleted since.
  */
 
-import type { Field } from '@holdfast/api';
-import { type Declared, defaultsOf, type Settings } from '../../../../backends/engines/pki/settings.ts';
-import type { Json } from '../../../../model/logical/request.ts';
+import type { Declared, Settings } from '../../../../backends/engines/pki/settings.ts';
+import { defaultsOf } from '../../../../model/logical/field-table.ts';
+import { entryOf } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import type { Stored } from '../../../source/stored.ts';
 
-/** Builds settings in which each declared field has its value from `given`, or else the stored one of its name. */
-export function settingsOf<D extends Declared>(
-  declared: D,
-  stored: Stored,
-  given: Partial<Settings<D>> = {},
-): Settings<D> {
-  const known: Json = given;
-  const values = Object.entries(declared).map(([name, field]) => [
-    name,
-    known[name] ?? fieldOf(stored, name, field),
-  ]);
-  // `fieldOf` gives each field a value of its declared type.
-  return Object.fromEntries(values) as Settings<D>;
-}
-
-/** Like `settingsOf`, for a configuration: a string or number that is newer than the entry gets its default. */
+/** Like `entryOf`, for a configuration: a string or number that is newer than the entry gets its default. */
 export function configOf<D extends Declared>(
   declared: D,
   stored: Stored,
   given: Partial<Settings<D>> = {},
 ): Settings<D> {
-  const chosen = Object.entries(settingsOf(declared, stored, given)).filter(
+  const chosen = Object.entries(entryOf(declared, stored, given)).filter(
     ([, value]) => value !== '' && value !== 0,
   );
   return { ...defaultsOf(declared), ...Object.fromEntries(chosen) };
@@ -41,11 +26,4 @@ export function configOf<D extends Declared>(
 export function choiceOf(name: string, value: string | undefined, choices: readonly string[]): string {
   if (value !== undefined && choices.includes(value)) return value;
   throw new Unconvertible(`Holdfast does not support its value of ${name}`);
-}
-
-function fieldOf(stored: Stored, name: string, { type }: Field): unknown {
-  if (type === 'duration') return stored.ms(name);
-  if (type === 'list') return stored.texts(name);
-  if (type === 'bool') return stored.flag(name);
-  return type === 'int' ? stored.number(name) : stored.text(name);
 }
