@@ -88,7 +88,7 @@ export type Restriction = {
 };
 
 /** The restriction of a write that may take access away, but may also do more. It waits for an operator. */
-export const RESTRICTS: Restriction = {};
+export const RESTRICTS: Readonly<Restriction> = {};
 
 /** The restriction of a write that only takes access away. */
 export const NARROWS: Restriction = { narrow: 'whole' };
