@@ -62,7 +62,7 @@ type Profile = {
   readonly about: string;
   /** Overrides for the randomly drawn scenario. */
   readonly scenario?: Partial<Scenario>;
-  /** How many of its worlds `npm run proof` runs, where the usual dozen is too few. */
+  /** How many of its worlds `npm run search` runs, where the usual dozen is too few. */
   readonly worlds?: number;
   /** Replaces the random operator. Ends with the safety phase. */
   readonly story?: (world: World, random: Random) => Promise<void>;

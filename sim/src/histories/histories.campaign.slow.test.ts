@@ -1,14 +1,18 @@
-/** Generated histories: a fixed range in the gate, and ten thousand new ones in the proof. */
+/** Generated histories: a fixed range in the gate, and ten thousand new ones in the search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SEED, sized } from '../../../tools/campaign.ts';
+import { ASKED, SEED, sized } from '../../../tools/campaign.ts';
 import { reportOf, resultsOf, shrunk } from './campaign.ts';
 import { historyOf } from './generate.ts';
 import { type Result, runTogether } from './run.ts';
 import { SCRIPTED } from './scripted.ts';
 
-const HISTORIES = sized({ gate: 140, proof: 1000 });
-const FIRST_SEEDS = sized({ gate: [0], proof: Array.from({ length: 10 }, (_, at) => SEED + at * HISTORIES) });
+/** Enough for the shares of repaired histories to mean something. */
+const IN_GATE = 140;
+const HISTORIES = ASKED?.count ?? sized({ gate: IN_GATE, proof: 10_000 });
+const FIRST_SEED = sized({ gate: 0, proof: SEED });
+/** An interrupted search repeats at most this many. */
+const HISTORIES_A_TEST = 1000;
 
 /** Histories that once failed, and whose fault has no test of its own. The second list failed without the added revocations. */
 const REGRESSIONS = [
@@ -25,23 +29,28 @@ async function mustPass(results: readonly Result[]): Promise<readonly Result[]> 
   return results;
 }
 
-for (const first of FIRST_SEEDS) {
-  test(`what was revoked stays revoked, nobody gets what they never had, and the data returns, in ${HISTORIES} histories from ${first}`, async () => {
-    const results = await mustPass(await Array.fromAsync(resultsOf(first, first + HISTORIES - 1)));
-    assert.ok(results.filter(({ isRepaired }) => isRepaired).length > HISTORIES / 2);
-    assert.ok(results.filter(({ isOwed }) => isOwed).length > HISTORIES / 50);
+for (let done = 0; done < HISTORIES; done += HISTORIES_A_TEST) {
+  const [first, count] = [FIRST_SEED + done, Math.min(HISTORIES_A_TEST, HISTORIES - done)];
+  test(`what was revoked stays revoked, nobody gets what they never had, and the data returns, in ${count} histories from ${first}`, async () => {
+    const results = await mustPass(await Array.fromAsync(resultsOf(first, first + count - 1)));
+    if (HISTORIES === 1) console.log(results.map(reportOf).join('\n'));
+    if (count < IN_GATE) return;
+    assert.ok(results.filter(({ isRepaired }) => isRepaired).length > count / 2);
+    assert.ok(results.filter(({ isOwed }) => isOwed).length > count / 50);
   });
 }
 
-test('the histories that once failed pass', async () => {
-  for (const history of REGRESSIONS) await mustPass(await runTogether([history]));
-});
+if (ASKED === undefined) {
+  test('the histories that once failed pass', async () => {
+    for (const history of REGRESSIONS) await mustPass(await runTogether([history]));
+  });
 
-test('the scripted histories pass', async () => {
-  for (const history of SCRIPTED.values()) await mustPass(await runTogether([history]));
-});
+  test('the scripted histories pass', async () => {
+    for (const history of SCRIPTED.values()) await mustPass(await runTogether([history]));
+  });
 
-test('the same seeds give the same steps and outcomes', async () => {
-  const run = () => Array.fromAsync(resultsOf(0, 9), reportOf);
-  assert.deepEqual(await run(), await run());
-});
+  test('the same seeds give the same steps and outcomes', async () => {
+    const run = () => Array.fromAsync(resultsOf(0, 9), reportOf);
+    assert.deepEqual(await run(), await run());
+  });
+}
