@@ -10,7 +10,7 @@ import { asLastConfigured } from '../../accounts/recovery.ts';
 import { agendaRows, rootKeyRow } from '../../accounts/storage-keys.ts';
 import { ACCESS_LIST, accessListRoutes } from './access-list.ts';
 import { CERTIFICATES, certificateRoute, certificatesRoute } from './certificates.ts';
-import { CLIENT_CONFIG, clientRoute } from './client-config.ts';
+import { CLIENT_CONFIG, clientRoute, rotateRootRoute, rotationJob } from './client-config.ts';
 import { DENY_LIST, decodeTag, denyListRoutes } from './deny-list.ts';
 import { IDENTITY_CONFIG, identityRoute } from './identity-config.ts';
 import { loginRoute } from './login.ts';
@@ -20,7 +20,6 @@ import { awsRenewal, awsRenewalCheck, loginOf } from './renewal.ts';
 import { ROLES } from './role.ts';
 import { roleTagRoute } from './role-tag.ts';
 import { roleRoute, rolesRoutes } from './roles.ts';
-import { rotateRootRoute, rotationJob } from './rotate-root.ts';
 import { STS_ROLES, stsRoleRoute, stsRolesRoute } from './sts-roles.ts';
 import { ACCESS_TIDY, DENY_TIDY, tidyJob, tidyRoutes } from './tidy.ts';
 

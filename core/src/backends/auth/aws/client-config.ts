@@ -1,10 +1,13 @@
 /** auth/<mount>/config/client: the credentials and endpoints with which the mount calls AWS. */
 
-import { awsAuthClient } from '@holdfast/api/endpoints/aws-auth';
+import { partitionOfRegion } from '@holdfast/api/aws-partitions';
+import { awsAuthClient, awsAuthRotateRoot } from '@holdfast/api/endpoints/aws-auth';
 import { type AwsService, isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import type { AwsAccess } from '../../../model/logical/aws-client.ts';
+import { type AwsAccess, awsClient } from '../../../model/logical/aws-client.ts';
+import type { BackendJob } from '../../../model/logical/backend.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import {
   defaultsOf,
   type Entry,
@@ -19,7 +22,13 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { awsAddressChange } from '../../accounts/aws-address-change.ts';
 import { changedKeys, getRootKey, NO_ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
-import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
+import {
+  maintainRootKey,
+  previousKeyWarnings,
+  type RotationSettings,
+  rotatingRootKey,
+} from '../../accounts/aws-root-rotation.ts';
+import { upkeepJob } from '../../accounts/upkeep.ts';
 
 const field = rowsOf(awsAuthClient.fields);
 
@@ -132,4 +141,20 @@ function headersOf(given: readonly string[]): readonly string[] {
 
 function endpointsOf({ ec2Endpoint, iamEndpoint, stsEndpoint }: ClientConfig) {
   return [ec2Endpoint, iamEndpoint, stsEndpoint];
+}
+
+// auth/<mount>/config/rotate-root, and the job that finishes a rotation.
+
+export const rotateRootRoute = route(awsAuthRotateRoot, { update: rotatingRootKey(rotationSettings) });
+
+export const rotationJob: BackendJob = upkeepJob({
+  engine: 'aws',
+  duties: { root: { prefix: 'root/', run: (external) => maintainRootKey(external, rotationSettings) } },
+});
+
+async function rotationSettings(external: ExternalContext): Promise<RotationSettings> {
+  const config = await external.read(getClientConfig);
+  // The STS region determines the partition. A configured endpoint is signed for IAM's own region.
+  const region = config.stsRegion && partitionOfRegion(config.stsRegion).iamRegion;
+  return { iamAs: (keys) => awsClient(external, { ...accessOf(config, 'iam', region), keys }) };
 }

@@ -1,7 +1,6 @@
 /** HTTP requests to external servers, with a timeout and retries. */
 
 import { isTransientStatus, retryAfterMs } from '@holdfast/api/retry';
-import { isObject } from '@holdfast/api/values';
 import type { Signal } from '../../../base/env.ts';
 import { JSON_BODY_LIMITS, type JsonLimits, parseJsonBody } from '../../../base/json.ts';
 import { Outage, retryDelayMs, statusFault, Unreachable } from '../../../base/outage.ts';
@@ -129,11 +128,6 @@ export function documentIfAny(reply: HttpReply, limits?: JsonLimits): unknown {
     if (failure instanceof Fault) return undefined;
     throw failure;
   }
-}
-
-/** Returns the fields of a JSON object, or no fields for any other value. */
-export function objectFields(value: unknown): Readonly<Record<string, unknown>> {
-  return isObject(value) ? { ...value } : {};
 }
 
 /** Fetches the JSON document at a URL. Throws Fault with the reason on failure. */

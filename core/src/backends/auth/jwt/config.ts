@@ -1,13 +1,13 @@
 /** The configuration as it is stored: `config` in the mount's own storage. It defines whose tokens are accepted. */
 
 import { jwtConfig } from '@holdfast/api/endpoints/jwt';
+import { objectOf } from '@holdfast/api/values';
 import { badRequest } from '../../../base/refusal.ts';
 import { computed, type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import type { MountInstance } from '../../../model/logical/instance.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { baseUrl } from '../jose/base-url.ts';
-import { objectFields } from '../jose/fetch.ts';
 import { certificatesIn } from '../jose/pem.ts';
 import type { DocumentSource } from '../jose/published.ts';
 import { shownProvider } from './provider.ts';
@@ -85,7 +85,7 @@ export function hasBrowserLogins({ discoveryUrl, clientId, clientSecret }: Confi
 }
 
 function pairsOf(given: unknown): readonly JwksPair[] {
-  const pairs = Array.isArray(given) ? given.map(objectFields) : [{}];
+  const pairs = Array.isArray(given) ? given.map(objectOf) : [{}];
   return pairs.map(({ jwks_url: url, jwks_ca_pem: caPem = '' }) => {
     if (typeof url === 'string' && typeof caPem === 'string') return { jwks_url: url, jwks_ca_pem: caPem };
     throw badRequest(

@@ -67,9 +67,10 @@ export function checkStaticCredential(
   { credential, username }: StaticRole,
   connection: Connection | undefined,
 ): void {
-  if (credential.type !== 'password') {
-    if (credential.type !== 'rsa_private_key' || !connection?.external || connection.details.self_managed)
-      throw unsupportedCredential(credential);
+  if (credential.type === 'client_certificate') throw unsupportedCredential(credential);
+  if (credential.type === 'rsa_private_key') {
+    // Only an external plugin can set a key, and it needs the root user for that.
+    if (!connection?.external || connection.details.self_managed) throw unsupportedCredential(credential);
     if (username === connection.details.username)
       throw badRequest(
         'a static role cannot rotate the key of the root user: that would lock the connection out',
@@ -84,28 +85,11 @@ export function checkStaticCredential(
  */
 export function accountOf(role: StaticRole, connection: Connection): Account {
   const { name, username, statements, credential } = role;
-  if (credential.type === 'rsa_private_key') {
-    const keyBits = credential.config.key_bits;
-    return {
-      owner: `static/${name}`,
-      connection,
-      name: username,
-      policy: '',
-      statements,
-      isOnItsOwn: false,
-      keyBits,
-    };
-  }
+  const account = { owner: `static/${name}`, connection, name: username, statements } as const;
+  if (credential.type === 'rsa_private_key')
+    return { ...account, policy: '', isOnItsOwn: false, keyBits: credential.config.key_bits };
   const isOnItsOwn = connection.details.self_managed === true;
-  if (username === connection.details.username && !isOnItsOwn) {
-    return { ...rootAccount(connection), ...(statements.length > 0 && { statements }) };
-  }
-  return {
-    owner: `static/${name}`,
-    connection,
-    name: username,
-    policy: passwordPolicyOf(role, connection),
-    statements,
-    isOnItsOwn,
-  };
+  const isRoot = username === connection.details.username && !isOnItsOwn;
+  if (!isRoot) return { ...account, policy: passwordPolicyOf(role, connection), isOnItsOwn };
+  return statements.length > 0 ? { ...rootAccount(connection), statements } : rootAccount(connection);
 }

@@ -1,7 +1,7 @@
 /** A role, and the extensions that follow from it. */
 
 import { ROLE_SETTINGS } from '@holdfast/api/endpoints/pki';
-import { isObject } from '@holdfast/api/values';
+import { objectOf } from '@holdfast/api/values';
 import {
   type CertificatePolicy,
   EXTENDED_KEY_USAGES,
@@ -138,18 +138,13 @@ export function roleProfile(role: Role, key: PublicKeyInfo): Profile {
   };
 }
 
-/** Returns the fields of a JSON object, or no fields for any other value. */
-export function objectFields(value: unknown): Json {
-  return isObject(value) ? value : {};
-}
-
 /** Parses a policy: an OID, or JSON with an OID and its qualifiers. */
 export function parsePolicy(given: string): CertificatePolicy {
   const {
     oid,
     cps = '',
     notice = '',
-  } = given.startsWith('{') ? objectFields(tryParseJson(given)) : { oid: given };
+  } = given.startsWith('{') ? objectOf(tryParseJson(given)) : { oid: given };
   if (
     typeof oid !== 'string' ||
     !isObjectId(oid) ||

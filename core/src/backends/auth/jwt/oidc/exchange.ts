@@ -1,6 +1,7 @@
 /** Exchanges an authorization code for tokens (RFC 6749, section 4.1.3), and fetches the user's UserInfo claims. */
 
 import { isTransientStatus } from '@holdfast/api/retry';
+import { objectOf } from '@holdfast/api/values';
 import { toBase64, utf8 } from '../../../../base/bytes.ts';
 import { Outage, statusFault } from '../../../../base/outage.ts';
 import { type HttpReply, type OutboundRequest, redactedUrl } from '../../../../base/outside.ts';
@@ -11,7 +12,6 @@ import {
   type FetchContext,
   fetchSingleUse,
   fetchWithRetries,
-  objectFields,
 } from '../../jose/fetch.ts';
 import type { Claims } from '../../jose/signed-token.ts';
 import type { Config } from '../config.ts';
@@ -92,7 +92,7 @@ function tokensIn(reply: HttpReply): Exchanged | Refused {
     access_token: accessToken,
     error,
     error_description: description,
-  } = objectFields(reply.status === 200 ? documentOf(reply) : documentIfAny(reply));
+  } = objectOf(reply.status === 200 ? documentOf(reply) : documentIfAny(reply));
   if (reply.status !== 200 || typeof error === 'string') {
     const details = [error, description].filter((part) => typeof part === 'string').join(': ');
     return {
@@ -128,7 +128,7 @@ export async function userInfo(
   );
   if (reply.status !== 200)
     throw statusFault(reply.status, `status ${reply.status} from ${redactedUrl(userinfoEndpoint)}`);
-  const claims = objectFields(documentOf(reply));
+  const claims = objectOf(documentOf(reply));
   if (claims['sub'] !== subject) throw new Fault('the response is for another subject');
   return claims;
 }

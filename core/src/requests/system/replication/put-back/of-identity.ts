@@ -59,6 +59,7 @@ import {
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
+  RESTRICTS,
   type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
 import { type HeldPolicies, mayRestrict, roleOnlyNarrows } from '../../../../model/policy/widening.ts';
@@ -198,7 +199,7 @@ async function localAliasRestrictions(
 ): Promise<readonly Restriction[]> {
   const [key, stored] = onlyRow(rows);
   const here = (await localRow(tx, key.slice(LOCAL_ENTITIES.length)))?.aliases ?? [];
-  return keepsAliases(here, parsed<LocalRow>(stored)?.aliases ?? []) ? [] : [{}];
+  return keepsAliases(here, parsed<LocalRow>(stored)?.aliases ?? []) ? [] : [RESTRICTS];
 }
 
 /**
@@ -237,7 +238,7 @@ async function entityRestrictions(at: PutBackContext, rows: LostRows): Promise<r
     lost.name === here.name &&
     sameJson(lost.metadata, here.metadata) &&
     keepsAliases(here.aliases, lost.aliases);
-  if (!isAlike) return [{}];
+  if (!isAlike) return [RESTRICTS];
   if (!(await narrows(tx, here.policies, lost.policies))) return [];
   const isOnlyNarrower =
     lost.aliases.length === here.aliases.length &&

@@ -24,6 +24,7 @@ import {
   onlyRow,
   type PutBack,
   type PutBackContext,
+  RESTRICTS,
   REVOKES,
 } from '../../../../model/logical/lost-writes.ts';
 import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
@@ -45,7 +46,9 @@ const METHOD: PutBack = {
   async restrictions(at, rows) {
     const { lost, here } = await lostAndCurrent<MfaMethod>(at, rows);
     if (lost === undefined || here === undefined) return [];
-    return lost.attemptsMax < here.attemptsMax || (here.selfEnrollment && !lost.selfEnrollment) ? [{}] : [];
+    return lost.attemptsMax < here.attemptsMax || (here.selfEnrollment && !lost.selfEnrollment)
+      ? [RESTRICTS]
+      : [];
   },
 };
 
@@ -109,7 +112,7 @@ const SECRET: PutBack = {
     const lostMethod = at.related.get(METHODS + methodId);
     const method =
       (await usableMethod(at.tx, methodId)) ?? (lostMethod && parseJsonEntry<MfaMethod>(lostMethod));
-    if (here === undefined) return lost !== undefined && method?.selfEnrollment ? [{}] : [];
+    if (here === undefined) return lost !== undefined && method?.selfEnrollment ? [RESTRICTS] : [];
     return [lost === undefined && method?.selfEnrollment ? { isCredential: true } : REVOKES];
   },
 };

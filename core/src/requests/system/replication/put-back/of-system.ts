@@ -1,6 +1,6 @@
 /**
  * The put-back rules for lost writes below `sys/`, except those to the mount tables. `lost` is the stranded value, and `here`
- * this cluster's. `restricts` and `restrictions` say whether a lost write takes access away (`[{}]` for yes, `[]` for no).
+ * this cluster's. `restricts` and `restrictions` say whether a lost write takes access away.
  */
 
 import { RESTORE_TESTS_PREFIX, readBackups, SETTINGS_PREFIX } from '../../../../backup/rows.ts';
@@ -29,6 +29,7 @@ import {
   namedRows,
   onlyRow,
   type PutBack,
+  RESTRICTS,
   settingRow,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
@@ -58,7 +59,7 @@ export function systemRules(core: Core): readonly LostRule[] {
     ...quotaRules(core),
     ...pluginRules(core),
     settingRow(CORS_KEY, 'config/cors', async ({ tx }) =>
-      (await tx.get(CORS_KEY)) === undefined ? [] : [{}],
+      (await tx.get(CORS_KEY)) === undefined ? [] : [RESTRICTS],
     ),
     settingRow(ANY_MODE_KEY, 'config/group-policy-application', ifPresent),
     settingRow(ROTATION_CONFIG, 'rotate/config', unlessDeleted),

@@ -1,7 +1,7 @@
 /**
  * Compares one lost write with this cluster, and plans its put-back. A plan is `ready`, `same`, `conflict` (with the reason in
- * `danger`) or `done`. Its restrictions are the ways in which the write takes access away; `[{}]` means that the whole write
- * does. A write's `owner` is the mount that its keys belong to, and is `isLost` if the lost writes created that mount.
+ * `danger`) or `done`. Its restrictions are the ways in which the write takes access away.
+ * A write's `owner` is the mount that its keys belong to, and is `isLost` if the lost writes created that mount.
  */
 
 import { type Bytes, sameValue, toHex, utf8 } from '../../../../base/bytes.ts';
@@ -9,13 +9,14 @@ import { fieldOf } from '../../../../base/parsed.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { endedItem, type Fork } from '../../../../model/logical/ended.ts';
 import { wasEnded } from '../../../../model/logical/ended-marks.ts';
-import type {
-  LostRows,
-  PutBack,
-  PutBackContext,
-  PutBackPlan,
-  RelatedRows,
-  Restriction,
+import {
+  type LostRows,
+  type PutBack,
+  type PutBackContext,
+  type PutBackPlan,
+  RESTRICTS,
+  type RelatedRows,
+  type Restriction,
 } from '../../../../model/logical/lost-writes.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { findMountInCluster, mountByUuid } from '../../../../model/mounts/table.ts';
@@ -203,7 +204,8 @@ export function itemPutBack(core: Core, { rule, id, lost, was }: LostItem): Lost
         ...(danger !== undefined && { danger }),
       };
     },
-    restrictions: async (at) => (rule.restricts?.({ id, lost, here: await rule.find(at, id) }) ? [{}] : []),
+    restrictions: async (at) =>
+      rule.restricts?.({ id, lost, here: await rule.find(at, id) }) ? [RESTRICTS] : [],
   };
 }
 
