@@ -98,15 +98,11 @@ export type Advice = {
   readonly alert?: string;
 };
 
-/** A check of readiness or the doctor. An absent field matches every value. */
-export type CheckPattern = { readonly name: string; readonly subject?: string; readonly state?: string };
-
 export type Condition = Advice & {
   /** How the advice differs if a readiness check has found the condition, or if a node reports it as a fault in its metrics. */
   readonly ofCheck?: Partial<Advice>;
   readonly ofFault?: Partial<Advice>;
   readonly causes?: Causes;
-  readonly checks?: readonly CheckPattern[];
   /** The condition's alerts. A firing alert inhibits the later ones in this list at the same site. */
   readonly alerts?: Alert | readonly Alert[];
 };

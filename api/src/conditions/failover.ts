@@ -117,7 +117,6 @@ export const FAILOVER_CONDITIONS = {
     risk: 'Clients read older values than they wrote.',
     next: commandStep('put-back', 'Put them back. Paths that have changed since are skipped.'),
     section: 'the-old-primary-is-back',
-    checks: [{ name: 'lag', subject: 'lost writes' }],
   },
   'secondary-down': {
     kind: 'secondary-down',

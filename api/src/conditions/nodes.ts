@@ -85,7 +85,6 @@ export const NODE_CONDITIONS = {
       ...causesIn('site', 'quorum', 'secondary-down'),
       'certificate-expired': 'node',
     },
-    checks: [{ name: 'storage', subject: 'raft' }, { name: 'nodes' }],
     alerts: [
       page('Down', '1m', {
         expr: 'up{job="holdfast"} == 0',
@@ -113,7 +112,6 @@ export const NODE_CONDITIONS = {
     ),
     section: 'a-seal-is-failing',
     ofFault: { severity: 'warn', alert: 'HoldfastSealFailing' },
-    checks: [{ name: 'seal' }],
     alerts: [
       page('CannotUnseal', '5m', {
         expr: 'vault_seal_can_unseal == 0',
@@ -137,7 +135,6 @@ export const NODE_CONDITIONS = {
     next: 'Do not fail over. Repair the load balancer, its DNS record or the route to it.',
     section: 'the-public-address-is-down',
     causes: { 'split-brain': 'set', 'certificate-expired': 'site' },
-    checks: [{ name: 'public-name' }],
     alerts: page('PublicAddressDown', '1m', {
       expr: 'vault_replication_dr_public_address_reached == 0',
       summary: `The public address does not lead to ${NODE}, which serves: ${STATUS}`,
@@ -168,10 +165,6 @@ export const NODE_CONDITIONS = {
     risk: 'Clients and health checks refuse the node.',
     next: RENEW,
     section: 'a-certificate-has-expired',
-    checks: [
-      { name: 'certificate', state: 'stop' },
-      { name: 'certificates', state: 'stop' },
-    ],
     alerts: page('CertificateExpired', '', {
       expr: 'holdfast:certificate_expiry < time()',
       summary: `The TLS certificate of the listener {{ $labels.address }} of ${NODE} has expired`,
@@ -182,7 +175,6 @@ export const NODE_CONDITIONS = {
     next: RENEW,
     ofCheck: { kind: 'readiness', section: 'a-certificate-has-expired' },
     causes: { 'certificate-expired': 'node' },
-    checks: [{ name: 'certificate' }, { name: 'certificates' }],
     // The second alert leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
     alerts: [
       page('CertificateExpiring', '10m', {

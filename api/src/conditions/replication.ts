@@ -55,7 +55,6 @@ export const REPLICATION_CONDITIONS = {
       ...causesIn('site', 'split-brain', 'fenced'),
       ...causesIn('peer', 'failover-pending', 'old-primary-away'),
     },
-    checks: [{ name: 'link', subject: 'writes', state: 'stop' }],
     alerts: page('WritesBlocked', '30s', {
       expr: `${WRITES_BLOCKED} ${UNLESS_FENCED}`,
       summary: `${NODE} refuses writes, because its write lease or synchronous mode lacks a DR secondary: ${STATUS}`,
@@ -74,7 +73,6 @@ export const REPLICATION_CONDITIONS = {
     ...LINK_DOWN,
     ofCheck: CHECK_ADVICE,
     causes: UNPROTECTED,
-    checks: [{ name: 'link' }, { name: 'network' }],
     alerts: [
       page('SourceNeedsKeys', '5m', {
         expr: 'vault_replication_dr_source_needs_keys == 1',
@@ -96,7 +94,6 @@ export const REPLICATION_CONDITIONS = {
     ),
     ofCheck: CHECK_ADVICE,
     causes: UNPROTECTED,
-    checks: [{ name: 'lag' }, { name: 'epoch' }, { name: 'equality' }],
     alerts: warn('StandbyBehind', '2m', {
       expr: 'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
       summary: `The DR secondary ${NODE} has a replication lag (RPO) of {{ $value }} s: ${STATUS}`,
@@ -122,7 +119,6 @@ export const REPLICATION_CONDITIONS = {
   },
   version: {
     ...CHECK_ADVICE,
-    checks: [{ name: 'version' }],
     alerts: page('SecondaryTooOld', '5m', {
       expr: 'vault_replication_dr_check{check="version"} == 2',
       summary: `A DR secondary in the replication set of ${NODE} runs a version too old to serve all data: see 'holdfast operator dr readiness'`,
@@ -131,7 +127,6 @@ export const REPLICATION_CONDITIONS = {
   plugins: {
     ...PLUGIN_CHECK_ADVICE,
     risk: 'The mounts of that plugin are unavailable while that node is active.',
-    checks: [{ name: 'plugins' }],
     alerts: warn('PluginBinaryUnusable', '10m', {
       expr: 'vault_plugin_unusable_binaries > 0',
       summary: `${NODE} cannot run {{ $value }} registered plugins, whose mounts are unavailable while it is active: see 'holdfast operator dr readiness'`,
@@ -140,12 +135,10 @@ export const REPLICATION_CONDITIONS = {
   'calls-interrupted': {
     ...PLUGIN_CHECK_ADVICE,
     risk: 'A rotated credential may no longer work.',
-    checks: [{ name: 'plugins', subject: 'calls' }],
   },
   'safety-suspended': {
     ...CHECK_ADVICE,
     causes: UNPROTECTED,
-    checks: [{ name: 'link', subject: 'writes' }],
     alerts: warn('SafetySuspended', '1h', {
       expr: 'vault_replication_dr_safety_suspended == 1',
       summary: `Synchronous mode and the write lease of ${NODE} are still suspended`,
@@ -154,18 +147,16 @@ export const REPLICATION_CONDITIONS = {
   'drill-due': {
     ...CHECK_ADVICE,
     next: { text: REMEDY, page: ['Open drills', 'dr/drills'] },
-    checks: [{ name: 'drill' }],
   },
   'recovery-keys-untested': CHECK_ADVICE,
   /** The doctor finds that nodes differ from each other, or from their files. */
-  drift: { ...CHECK_ADVICE, checks: [{ name: 'settings' }, { name: 'configuration' }, { name: 'files' }] },
+  drift: CHECK_ADVICE,
   witness: {
     kind: 'witness',
     risk: MANUAL_FAILOVER_RISK,
     next: commandStep('doctor', ({ remedy }) => `${remedy} The doctor tries it from each node.`),
     section: 'automatic-failover-is-not-armed',
     causes: { 'writes-blocked': 'site' },
-    checks: [{ name: 'witness' }],
     alerts: page('WitnessUnreachable', '2m', {
       expr: 'vault_replication_dr_witness_reachable == 0',
       summary: `${NODE} cannot use the witness, so the loss of either cluster would be an outage: run 'holdfast operator dr doctor'`,
@@ -177,7 +168,6 @@ export const REPLICATION_CONDITIONS = {
     next: commandStep('auto-failover status', 'It arms itself once that cause is gone. Read the details.'),
     section: 'automatic-failover-is-not-armed',
     causes: { ...UNPROTECTED, witness: 'set' },
-    checks: [{ name: 'auto-failover' }],
     alerts: warn('AutoFailoverNotArmed', '10m', {
       expr: 'vault_replication_dr_auto_failover_armed == 0',
       summary: `Automatic failover is not armed on ${NODE}: see 'holdfast operator dr auto-failover status'`,
@@ -202,7 +192,6 @@ export const REPLICATION_CONDITIONS = {
       next: statusStep('Read the error in the status of that cluster.'),
       alert: 'HoldfastBackupFailing',
     },
-    checks: [{ name: 'backup' }, { name: 'backups' }],
     alerts: [
       warn('BackupFailing', '15m', {
         expr: 'holdfast_backup_failing == 1 or holdfast_backup_destination_unknown == 1',
@@ -232,7 +221,6 @@ export const REPLICATION_CONDITIONS = {
       command: 'token create',
     },
     section: 'the-on-call-token',
-    checks: [{ name: 'token' }],
     alerts: [
       page('OnCallTokenExpiring', '10m', {
         expr: `${TOKEN_LEFT} < 86400`,

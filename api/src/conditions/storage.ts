@@ -15,7 +15,6 @@ export const STORAGE_CONDITIONS = {
     next: 'Free space on the disk of the audit log on that host, or repair its collector.',
     section: 'no-audit-device-works',
     ofCheck: { next: REMEDY },
-    checks: [{ name: 'audit', state: 'stop' }],
     alerts: page('AuditFailing', '', {
       expr: 'increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0',
       summary: `Requests to ${NODE} fail because no audit device logs them`,
@@ -26,7 +25,6 @@ export const STORAGE_CONDITIONS = {
     next: 'Free its disk, or repair its collector. The server log names the device.',
     ofCheck: { kind: 'audit', next: REMEDY, section: 'no-audit-device-works' },
     causes: { 'no-audit-device': 'node' },
-    checks: [{ name: 'audit' }],
     alerts: warn('AuditDeviceFailing', '', {
       expr: 'increase(vault_audit_sink_failure[5m]) > 0',
       summary: `An audit device of ${NODE} is missing entries: the log names it`,
@@ -46,7 +44,6 @@ export const STORAGE_CONDITIONS = {
       risk: 'Writes and logins fail while that lasts.',
       alert: 'HoldfastStorageReadOnly',
     },
-    checks: [{ name: 'disk', state: 'stop' }],
     alerts: [
       page('DiskFull', '1m', {
         expr: 'vault_storage_disk_full == 1',
@@ -63,7 +60,6 @@ export const STORAGE_CONDITIONS = {
     risk: 'Writes fail once it is full.',
     next: FREE_SPACE,
     section: 'a-disk-is-full',
-    checks: [{ name: 'disk' }],
     alerts: warn('DiskFilling', '10m', {
       expr: 'vault_storage_disk_free_bytes < 5e9 and vault_storage_disk_free_bytes / vault_storage_disk_size_bytes < 0.15',
       summary: `The disk of ${NODE} has {{ $value | humanize1024 }}B left`,
@@ -78,7 +74,6 @@ export const STORAGE_CONDITIONS = {
     section: 'commits-fail-or-hang',
     ofCheck: { next: REMEDY },
     causes: { 'writes-refused': 'node', quorum: 'node', 'no-active-node': 'site' },
-    checks: [{ name: 'storage' }],
     alerts: page('CommitsFailing', '1m', {
       expr: 'vault_core_unfit{cause="commits"} == 1 and on (instance) vault_core_active == 1',
       summary: `The commits of ${NODE} fail or hang, and no other node has taken over: ${STATUS}`,

@@ -1,5 +1,5 @@
 /** Every condition (reportable problem) that the status, readiness, the doctor and the Web UI can name, by its stable code. */
-import type { CheckPattern, Condition } from './condition.ts';
+import type { Condition } from './condition.ts';
 import { FAILOVER_CONDITIONS } from './failover.ts';
 import { NODE_CONDITIONS } from './nodes.ts';
 import { REPLICATION_CONDITIONS } from './replication.ts';
@@ -24,25 +24,3 @@ export const CONDITIONS = Object.fromEntries(
     { severity: 'warn', kind: 'alert', ...one },
   ]),
 ) as Readonly<Record<Code, Condition>>;
-
-/**
- * The patterns that map a check to its condition, most specific first. The cast is needed because `Object.keys` loses the type of
- * the keys.
- */
-const PATTERNS = (Object.keys(TABLE) as Code[])
-  .flatMap((code) => (CONDITIONS[code].checks ?? []).map((pattern) => ({ code, pattern })))
-  .toSorted((one, other) => Object.keys(other.pattern).length - Object.keys(one.pattern).length);
-
-/** Returns the condition code for a readiness or doctor check that has not passed. */
-export function codeOf(check: Partial<CheckPattern>): Code {
-  const matches = ({ name, subject = check.subject, state = check.state }: CheckPattern) =>
-    name === check.name && subject === check.subject && state === check.state;
-  return PATTERNS.find(({ pattern }) => matches(pattern))?.code ?? 'not-ready';
-}
-
-/** Adds the code to a check that has not passed, unless it has one. */
-export function withCode<T extends CheckPattern & { readonly code?: Code }>(check: T): T {
-  return check.state === 'go' || check.state === 'skipped'
-    ? check
-    : { ...check, code: check.code ?? codeOf(check) };
-}

@@ -3,8 +3,9 @@
  * passes while a node is missing. Pure.
  */
 
+import { CLOCKS, NETWORK, NODES, PUBLIC_ADDRESS, SETTINGS } from '../checks.ts';
 import { stepOf, UNNAMED, worded } from '../conditions/condition.ts';
-import { CONDITIONS, type Code, withCode } from '../conditions/table.ts';
+import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { counted } from '../counted.ts';
 import { bySeverity, isFinding, worstOf } from '../severity.ts';
 import type { Examination, MissingNode } from '../survey/examine.ts';
@@ -19,7 +20,6 @@ import {
   type DoctorCheckName,
   type LocatedCheck as Located,
   PUBLIC_NAME,
-  unknownCheck,
 } from './report.ts';
 
 type Visits = Examination['visits'];
@@ -84,7 +84,7 @@ export function assessDeployment(
     ...ownChecks(examination),
     ...publicChecks(examination),
   ];
-  const findings = mergeFindings(all.filter(isFinding).map(withCode)).map((finding) =>
+  const findings = mergeFindings(all.filter(isFinding)).map((finding) =>
     isSplit && finding.name === 'public-name'
       ? {
           ...finding,
@@ -208,9 +208,7 @@ function ownChecks({ visits, publicHealth }: Examination): readonly Located[] {
 
 function roleChecks({ visits, missing }: Examination): readonly Located[] {
   const at = (nodes: Visits, code: Code, reason: string, remedy: string) =>
-    nodes.map(
-      ({ node }): Located => ({ name: 'nodes', subject: '', node, state: 'warn', code, reason, remedy }),
-    );
+    nodes.map(({ node }): Located => ({ ...NODES.warn(reason, remedy), code, node }));
   const primaries = primariesOf(visits);
   if (clustersOf(primaries).length > 1)
     return primaries.map(({ node }) => ({
@@ -264,16 +262,13 @@ function disagreements(subject: string, visits: Visits): readonly Located[] {
   if (example === undefined) return [];
   const where =
     usual.length > 1 ? `${example.node} and ${counted(usual.length - 1, 'other node')}` : example.node;
+  const remedy =
+    subject === 'version'
+      ? 'Finish the upgrade, the DR secondary first.'
+      : 'Make the configurations agree, here or on the others. Reload or restart the changed nodes one at a time.';
   return others.flat().map(({ node, value }) => ({
-    name: 'settings',
-    subject,
+    ...SETTINGS.of(subject).warn(`It is ${value} here, but ${example.value} on ${where}.`, remedy),
     node,
-    state: 'warn',
-    reason: `It is ${value} here, but ${example.value} on ${where}.`,
-    remedy:
-      subject === 'version'
-        ? 'Finish the upgrade, the DR secondary first.'
-        : 'Make the configurations agree, here or on the others. Reload or restart the changed nodes one at a time.',
   }));
 }
 
@@ -286,16 +281,7 @@ function clockChecks(visits: Visits): readonly Located[] {
     if (skewMs < SKEW_MS_MAX) return [];
     const direction = min > median.aheadMs[1] ? 'ahead of' : 'behind';
     const reason = `The clock is at least ${Math.floor(skewMs / 1000)} s ${direction} that of ${median.node}.`;
-    return [
-      {
-        name: 'clocks',
-        subject: '',
-        node,
-        state: 'warn',
-        reason,
-        remedy: 'Synchronize all hosts with the same NTP source.',
-      },
-    ];
+    return [{ ...CLOCKS.warn(reason, 'Synchronize all hosts with the same NTP source.'), node }];
   });
 }
 
@@ -310,12 +296,10 @@ function untriedRoutes(visits: Visits): readonly Located[] {
           !report.checks.some(({ name, subject }) => name === 'network' && subject === cluster_address),
       )
       .map(({ cluster_address, cluster_name }) => ({
-        ...unknownCheck(
-          'network',
+        ...NETWORK.of(cluster_address).unknown(
           `The node has not learned this address of ${cluster_name}, so the route was not tried.`,
           'Check cluster_addr there, and run the doctor again once the clusters are connected.',
         ),
-        subject: cluster_address,
         node,
       })),
   );
@@ -324,20 +308,20 @@ function untriedRoutes(visits: Visits): readonly Located[] {
 /** Checks `public_addr`. Unlike the nodes, the machine that runs the doctor verifies the certificate, as a client does. */
 function publicChecks({ visits, publicHealth }: Examination): readonly Located[] {
   if (publicHealth === undefined) return [];
-  const base = { name: 'public-name', subject: '', node: 'this machine' } as const;
+  const node = 'this machine';
   if ('problem' in publicHealth) {
     const remedy = 'Check the DNS record, the load balancer and the certificate of public_addr.';
-    return [{ ...publicHealth.problem, ...base, remedy }];
+    return [
+      {
+        ...PUBLIC_ADDRESS.warn(publicHealth.problem.reason, remedy),
+        state: publicHealth.problem.state,
+        node,
+      },
+    ];
   }
   const primaries = primariesOf(visits);
   if (primaries.length === 0 || primaries.some(({ report }) => report.cluster_id === publicHealth.cluster_id))
     return [];
-  return [
-    {
-      ...base,
-      state: 'warn',
-      reason: 'public_addr does not lead to the primary.',
-      remedy: 'Correct its DNS record, or the health check of the load balancer.',
-    },
-  ];
+  const remedy = 'Correct its DNS record, or the health check of the load balancer.';
+  return [{ ...PUBLIC_ADDRESS.warn('public_addr does not lead to the primary.', remedy), node }];
 }

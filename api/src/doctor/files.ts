@@ -3,6 +3,7 @@
  * the files on each node. Pure.
  */
 
+import { FILES } from '../checks.ts';
 import type { Examination } from '../survey/examine.ts';
 import { type FileState, hostOf, type LocatedCheck, type NodeFiles } from './report.ts';
 
@@ -116,5 +117,5 @@ function compareFile(node: string, { name, state }: GeneratedFile, host: NodeFil
 }
 
 function warning(node: string, subject: string, reason: string, remedy: string): LocatedCheck {
-  return { name: 'files', subject, node, state: 'warn', reason, remedy };
+  return { ...FILES.of(subject).warn(reason, remedy), node };
 }

@@ -109,10 +109,6 @@ export type DeploymentReport = {
   readonly not_checked: readonly string[];
 };
 
-export function unknownCheck(name: DoctorCheckName, reason: string, remedy: string): NodeCheck {
-  return { name, subject: '', state: 'unknown', reason, remedy };
-}
-
 /** Returns `host:port`, or only `host` if there is no port, of an address with or without a scheme. */
 export function authorityOf(address: string): string {
   return address.replace(/^\w+:\/\/(?:[^/]*@)?/, '').replace(/[/?#].*/s, '');

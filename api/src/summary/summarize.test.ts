@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { AUTO_FAILOVER, BACKUP, DISK, DRILL, LAG, RAFT, SEAL, STORAGE, WRITES } from '../checks.ts';
 import { nodeHealthOf } from '../node-health.ts';
 import type { LostWork, Site, StrandedWork, Survey } from '../survey/survey.ts';
 import { type Read, readLostWork, surveyDeployment } from '../survey/walk.ts';
@@ -110,7 +111,7 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
     /doctor/,
   ],
   cooldown: [
-    of(a({ ...check('auto-failover'), auto_failover: { mode: 'on', cooldown_until: 'soon' } }), b()),
+    of(a({ ...check(AUTO_FAILOVER), auto_failover: { mode: 'on', cooldown_until: 'soon' } }), b()),
     'warning not-armed',
     /resume/,
   ],
@@ -135,7 +136,7 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
     /failover \S+b1$/,
   ],
   'the new primary refuses writes': [
-    of(a({ ...PROMOTED, ...check('link', 'stop', 'writes') }), dead('b')),
+    of(a({ ...PROMOTED, ...check(WRITES, 'stop') }), dead('b')),
     'critical writes-blocked old-primary-away',
     /doctor \S+a1/,
   ],
@@ -155,9 +156,9 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
     'critical readiness address alert',
     /^Install a new/,
   ],
-  'no drill yet': [of(a(), b(check('drill'))), 'ok'],
+  'no drill yet': [of(a(), b(check(DRILL))), 'ok'],
   'a revoked secondary that still runs': [of(a(), b(), { ...site('c', 'standby'), epoch: 2 }), 'ok'],
-  'one slow write': [of(a(check('storage')), b()), 'ok'],
+  'one slow write': [of(a(check(STORAGE)), b()), 'ok'],
   'quorum of the secondary lost': [
     of(a(ALONE), site('b', 'unreachable', undefined, { state: 'no-quorum' }, DOWN, DOWN)),
     'warning quorum',
@@ -180,7 +181,7 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
     /failover \S+ -without-witness$/,
   ],
   'primary down, secondary incomplete': [
-    of(dead('a'), b(check('lag', 'stop'))),
+    of(dead('a'), b(check(LAG, 'stop'))),
     'critical primary-down',
     /^Start a/,
   ],
@@ -229,7 +230,7 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
     /status \S+a1 -brief/,
   ],
   'automatic failover paused': [
-    of(a({ ...check('auto-failover'), auto_failover: { mode: 'on', paused: true } }), b()),
+    of(a({ ...check(AUTO_FAILOVER), auto_failover: { mode: 'on', paused: true } }), b()),
     'warning not-armed',
     /resume \S+a1/,
   ],
@@ -265,16 +266,8 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
   ],
   'stranded writes unread': [STRANDED, 'unknown unchecked', /put-back/],
   'node down': [of(a({}, {}, DOWN), b()), 'warning node-down', /^Start the server on \S+a2/],
-  'node behind a firewall': [
-    of(a(check('storage', 'go', 'raft'), {}, DOWN), b()),
-    'unknown unchecked',
-    /doctor/,
-  ],
-  'node unhealthy for autopilot': [
-    of(a(), b(check('storage', 'warn', 'raft'))),
-    'warning node-down',
-    /doctor \S+b1/,
-  ],
+  'node behind a firewall': [of(a(check(RAFT, 'go'), {}, DOWN), b()), 'unknown unchecked', /doctor/],
+  'node unhealthy for autopilot': [of(a(), b(check(RAFT))), 'warning node-down', /doctor \S+b1/],
   'node of the secondary sealed': [of(a(), b({}, {}, SEALED)), 'warning sealed', /^operator unseal \S+b2/],
   'node waiting for its key service': [
     of(a({}, {}, { ...SEALED, seal_state: 'waiting' }), b()),
@@ -293,12 +286,12 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
   ],
   'secondary down': [of(a(ALONE), dead('b')), 'warning secondary-down', /Do not fail over/],
   'secondary down under a write lease': [
-    of(a({ ...ALONE, ...check('link', 'stop', 'writes') }), dead('b')),
+    of(a({ ...ALONE, ...check(WRITES, 'stop') }), dead('b')),
     'critical writes-blocked secondary-down',
     /doctor/,
   ],
-  'secondary behind': [of(a(), b(check('lag'))), 'warning secondary-behind', /doctor/],
-  'backups failing': [of(a(check('backup')), b()), 'warning backups', /a1: Remedy/],
+  'secondary behind': [of(a(), b(check(LAG))), 'warning secondary-behind', /doctor/],
+  'backups failing': [of(a(check(BACKUP)), b()), 'warning backups', /a1: Remedy/],
   'a backup has an error': [
     { ...of(a(), b()), ...backups({ last_error: 'full' }) },
     'warning backups',
@@ -307,16 +300,16 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
   'no backups': [{ ...of(a(), b()), backups: [] }, 'warning no-backup', /schedule/],
   'backups unread': [{ ...of(a(), b()), backups: undefined }, 'unknown unchecked', /token/],
   'disk full': [
-    of(a(check('disk', 'stop', 'this node'), { unfit: 'storage' }), b()),
+    of(a(check(DISK.of('this node'), 'stop'), { unfit: 'storage' }), b()),
     'critical disk',
     /^Free space/,
   ],
   'audit failing': [of(a({}, { unfit: 'audit' }), b()), 'critical audit', /audit log/],
-  'seal failing': [of(a(), b(check('seal'))), 'warning seal', /doctor \S+b1/],
+  'seal failing': [of(a(), b(check(SEAL))), 'warning seal', /doctor \S+b1/],
   damage: [of(a(), b({}, { damaged: true })), 'warning damage', /secondary.merkle-check$/],
   'token expiring': [{ ...of(a(), b()), tokenExpires: 1 }, 'warning token', /^token create/],
   'several at once': [
-    { ...of(a(check('backup'), { unfit: 'audit' }), b({}, {}, DOWN)), tokenExpires: 1 },
+    { ...of(a(check(BACKUP), { unfit: 'audit' }), b({}, {}, DOWN)), tokenExpires: 1 },
     'critical audit node-down backups token',
     /audit log/,
   ],
@@ -488,7 +481,7 @@ test('the summary names a fallback to asynchronous replication', () => {
 });
 
 test('a cause hides its consequence, and takes its severity', () => {
-  const { problems } = summarize(of(a(check('storage', 'stop'), { faults: ['writes-refused'] }), b()));
+  const { problems } = summarize(of(a(check(STORAGE, 'stop'), { faults: ['writes-refused'] }), b()));
   assert.deepEqual(
     problems.map(({ code, severity, caused_by }) => [code, severity, caused_by]),
     [
@@ -507,7 +500,7 @@ test('a lost quorum leads to a failover only if its DR secondary can take over a
     stepOf(survivor('a'), site('b', 'standby')),
     /check that the DR secondary can take over, then/,
   );
-  assert.match(stepOf(survivor('a'), b(check('lag', 'stop'))), /between the nodes\. Only if/);
+  assert.match(stepOf(survivor('a'), b(check(LAG, 'stop'))), /between the nodes\. Only if/);
   assert.match(stepOf(survivor('c'), dead('a'), b(CUT)), /between the nodes\. Only if/);
   for (const others of [[], [dead('a')], [survivor('a')], [a(ALONE), site('c', 'standby')]])
     assert.match(stepOf(survivor('b'), ...others), /between the nodes\. Only if/);
@@ -579,7 +572,7 @@ test('a site counts every node that responds, and says why it does not serve', (
 });
 
 test('a failed backup is one problem, which has the error', () => {
-  const survey = of(a(check('backup', 'warn', 'main')), b());
+  const survey = of(a(check(BACKUP.of('main'))), b());
   const { problems } = summarize({ ...survey, ...backups({ name: 'main', last_error: 'EACCES' }) });
   assert.deepEqual(
     problems.map(({ text }) => text),

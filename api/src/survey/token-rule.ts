@@ -1,5 +1,6 @@
 /** Decides whether a token may go to a node other than the one that the operator asked. Every survey of a deployment obeys it. */
-import { type NodeCheck, unknownCheck } from '../doctor/report.ts';
+import { NODES } from '../checks.ts';
+import type { NodeCheck } from '../doctor/report.ts';
 import type { NodeHealth } from '../node-health.ts';
 
 /** Why a node got no token, or gave no response. */
@@ -62,5 +63,5 @@ export async function tokenFor(recipient: Recipient, tokens: Tokens): Promise<st
 }
 
 export function obstacle(reason: string, remedy: string): Obstacle {
-  return { problem: unknownCheck('nodes', reason, remedy) };
+  return { problem: NODES.unknown(reason, remedy) };
 }

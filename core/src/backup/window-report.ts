@@ -2,10 +2,11 @@
  * How a recovery window is reported. Pure. A span is a restorable period, and a loss is a period that was restorable and no
  * longer is. The warnings name no path and no address, because readiness needs no token.
  */
+
 import type { NodeAccess, RecoveryWindow, WindowLossCause, WindowWarning } from '@holdfast/api/backup';
+import { BACKUP } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { rfc3339 } from '../base/time.ts';
-import { go, warn } from '../replication/operations/readiness/check.ts';
 import { formatSpan, type Span } from './catalog.ts';
 import { formatMoment } from './moment.ts';
 import type { Loss } from './window.ts';
@@ -80,7 +81,7 @@ export function windowCheck(name: string, window: RecoveryWindow, problem: strin
   const all = problem === '' ? warnings : [failure, ...warnings];
   if (all.length > 0) {
     const reason = [...all.map(({ message }) => message), ...extent].join(' ');
-    return warn('backup', name, reason, all.map(({ remedy }) => remedy).join(' '));
+    return BACKUP.of(name).warn(reason, all.map(({ remedy }) => remedy).join(' '));
   }
   const silent = nodes.filter(({ access }) => access === 'unknown').length;
   const reason = [
@@ -88,7 +89,7 @@ export function windowCheck(name: string, window: RecoveryWindow, problem: strin
     ...extent,
     ...(silent > 0 ? [`Standby nodes whose access to the files is unknown: ${silent}.`] : []),
   ];
-  return go('backup', name, reason.join(' '));
+  return BACKUP.of(name).go(reason.join(' '));
 }
 
 /** The values of the gauges `holdfast.backup.window_*`. */

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
+import { NODES } from '@holdfast/api/checks';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
-import { unknownCheck } from '@holdfast/api/doctor/report';
 import { nodeHealthOf } from '@holdfast/api/node-health';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
 import { examineNodes, type Visitor } from '@holdfast/api/survey/examine';
@@ -186,7 +186,7 @@ test('the doctor checks every node of both sites', async (t) => {
       isVerified: () => true,
       health: async (address) =>
         faults[nodeAt(address).name]?.isDown
-          ? { problem: unknownCheck('nodes', 'down', 'Start it.') }
+          ? { problem: NODES.unknown('down', 'Start it.') }
           : health(address).then(({ status, json }) => nodeHealthOf(address, status, JSON.stringify(json))),
       async report(address, sent) {
         const node = nodeAt(address);

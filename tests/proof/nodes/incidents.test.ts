@@ -2,8 +2,10 @@
  * Over generated states of two sites with three nodes, the CLI, the Web UI and the alerts name the same condition and the same next
  * step, and exactly one alert pages. promtool evaluates the shipped rules with their real durations. `alerts.test.ts` has real nodes.
  */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LINK, WRITES } from '@holdfast/api/checks';
 import { stepOf, UNNAMED, worded } from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { summarize } from '@holdfast/api/summary/summarize';
@@ -95,11 +97,11 @@ function siteOf(state: State, name: Name): Site {
         secondaries: isLinked ? [{ cluster_name: 'b', connection_status: 'connected' }] : [],
         ...(isPromoted && { lost_writes: { state: 'unknown' } }),
         ...(state.event === 'taken over' && { auto_failover: { last_failover: { epoch: 2 } } }),
-        ...(isBlocked && check('link', 'stop', 'writes')),
+        ...(isBlocked && check(WRITES, 'stop')),
       }
     : {
         serving: { cluster_id: 'a' },
-        ...(!isLinked && { ...check('link'), seconds_since_contact: 700 }),
+        ...(!isLinked && { ...check(LINK), seconds_since_contact: 700 }),
         ...(state.mode === 'armed' && { auto_failover: { mode: 'on', armed: true, delay: 30 } }),
       };
   const role = isFenced ? 'replaced' : isPrimary ? 'serving' : 'standby';

@@ -1,8 +1,9 @@
 /** Builds the facts of a deployment whose primary is `a`, and whose DR secondary is `b`. */
+
 import type { BackupRow } from '../../backup.ts';
-import { withCode } from '../../conditions/table.ts';
+import { LINK } from '../../checks.ts';
 import type { AnyStatus } from '../../dr-status.ts';
-import type { CheckName, CheckState } from '../../failover.ts';
+import type { Check, CheckState } from '../../failover.ts';
 import type { NodeHealth } from '../../node-health.ts';
 import type { Site, Survey } from '../../survey/survey.ts';
 
@@ -45,10 +46,13 @@ export const PROMOTED: Status = {
   protection: { known: 0, connected: 0 },
   lost_writes: { state: 'unknown' },
 };
-export const check = (name: CheckName, state: CheckState = 'warn', subject = ''): Status => ({
-  verdict: { checks: [withCode({ name, state, subject, reason: 'Why.', remedy: 'Remedy.' })] },
+export const check = (
+  one: Record<CheckState, (reason: string, remedy: string) => Check>,
+  state: CheckState = 'warn',
+): Status => ({
+  verdict: { checks: [one[state]('Why.', 'Remedy.')] },
 });
-export const CUT = check('link');
+export const CUT = check(LINK);
 export const ARMED: Status = { ...CUT, auto_failover: { mode: 'on', armed: true, delay: 30 } };
 
 export const a = (status: Status = {}, ...nodes: Node[]) =>

@@ -1,5 +1,4 @@
 /** The doctor's checks of the node that serves this page. A browser cannot call the other nodes. */
-import { withCode } from '@holdfast/api/conditions/table';
 import { DOCTOR_CHECKS, type NodeReport } from '@holdfast/api/doctor/report';
 import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replication-safety';
 import { bySeverity } from '@holdfast/api/severity';
@@ -39,7 +38,7 @@ export function NodeFindings({ options }: { readonly options: CallOptions }) {
           </h3>
           <Findings
             findings={report.checks.toSorted(bySeverity).map((check) => ({
-              ...withCode(check),
+              ...check,
               state: CHECK_STATE[check.state],
               title: DOCTOR_CHECKS[check.name],
             }))}

@@ -4,12 +4,12 @@
  */
 
 import type { AutoFailoverStatus, RejoinStatus, WitnessStatus } from '@holdfast/api/auto-failover';
+import { AUTO_FAILOVER, WITNESS } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import type { Role } from '../../dr/role.ts';
 import type { FailoverView, WitnessView } from '../../dr/witness/view.ts';
 import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
 import type { GaugeValues } from '../gauges.ts';
-import { go, warn } from '../readiness/check.ts';
 import type { FailoverRecords } from './records.ts';
 
 const OBSERVING = 'the mode is "observe": a failover would only be recorded';
@@ -56,7 +56,7 @@ export function autoFailoverChecks(view: FailoverView, role: Role): readonly Che
     witnessCheck(view),
     ...(secondaryWitnessError === undefined
       ? []
-      : [warn('witness', settings.secondary, ofSecondary, remedyOf(view))]),
+      : [WITNESS.of(settings.secondary).warn(ofSecondary, remedyOf(view))]),
     ...(isOfPair(view, role) ? [armedCheck(view)] : []),
   ];
 }
@@ -65,13 +65,13 @@ export function autoFailoverChecks(view: FailoverView, role: Role): readonly Che
 export function witnessCheck(view: FailoverView): Check {
   const { witness } = view;
   if (witness === undefined)
-    return warn('witness', '', 'This node has no witness.', 'Add the "witness" block, and restart the node.');
+    return WITNESS.warn('This node has no witness.', 'Add the "witness" block, and restart the node.');
   const name = `${witness.type} witness at ${witness.location}`;
-  if (witness.state === 'unknown') return warn('witness', '', `The ${name} has not responded yet.`, REPAIR);
+  if (witness.state === 'unknown') return WITNESS.warn(`The ${name} has not responded yet.`, REPAIR);
   const problem = problemOf(view, witness);
   return problem === undefined
-    ? go('witness', '', `The ${name} is reachable.`)
-    : warn('witness', '', `The ${name} cannot be used: ${problem}.`, remedyOf(view));
+    ? WITNESS.go(`The ${name} is reachable.`)
+    : WITNESS.warn(`The ${name} cannot be used: ${problem}.`, remedyOf(view));
 }
 
 export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues {
@@ -89,17 +89,11 @@ function remedyOf({ witness, settings: { mode } }: FailoverView): string {
 
 function armedCheck({ armed, reason, settings, isDesignated }: FailoverView): Check {
   if (!armed)
-    return warn(
-      'auto-failover',
-      '',
+    return AUTO_FAILOVER.warn(
       `Automatic failover is not armed: ${reason}.`,
       `Until the pair is armed, a failover may need an operator.${isDesignated ? '' : ' The status of the secondary says whether it would take over.'}`,
     );
-  return go(
-    'auto-failover',
-    '',
-    `Automatic failover is ${settings.mode === 'on' ? 'armed' : 'only observing'}.`,
-  );
+  return AUTO_FAILOVER.go(`Automatic failover is ${settings.mode === 'on' ? 'armed' : 'only observing'}.`);
 }
 
 function isOfPair({ isDesignated }: FailoverView, role: Role): boolean {

@@ -1,15 +1,15 @@
 /** Checks whether a node runs with the settings in its files. It only warns, because the node serves for as long as it runs. */
+import { CONFIGURATION } from '@holdfast/api/checks';
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import { utc } from '@holdfast/api/time';
 import type { ConfigFacts } from '../deps.ts';
-import { go, warn } from '../readiness/check.ts';
 
 const RELOAD = 'run "systemctl reload holdfast", or send SIGHUP';
 
 export function configurationChecks({ failedReload, disk }: ConfigFacts): readonly NodeCheck[] {
   const findings: NodeCheck[] = [];
   const found = (subject: string, reason: string, remedy: string) =>
-    findings.push(warn('configuration', subject, reason, remedy));
+    findings.push(CONFIGURATION.of(subject).warn(reason, remedy));
   if (failedReload !== undefined)
     found(
       'last reload',
@@ -36,5 +36,5 @@ export function configurationChecks({ failedReload, disk }: ConfigFacts): readon
     );
   return findings.length > 0
     ? findings
-    : [go('configuration', '', 'The node runs with the configuration and certificates on its disk.')];
+    : [CONFIGURATION.go('The node runs with the configuration and certificates on its disk.')];
 }

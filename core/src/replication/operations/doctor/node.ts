@@ -1,5 +1,6 @@
 /** The doctor's checks on one node, active or standby. It dials only the addresses that it knows itself. */
 
+import { CERTIFICATES, PUBLIC_ADDRESS, READINESS, WITNESS } from '@holdfast/api/checks';
 import {
   type DoctorPeer,
   type NodeAddresses,
@@ -26,7 +27,6 @@ import { storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, peerOf, primaryIn, selfOf } from '../facts/peers.ts';
 import type { PublicAddress } from '../hooks/edge.ts';
 import { checkPublicAddress } from '../hooks/public-address.ts';
-import { go, stop, warn } from '../readiness/check.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { certificateCheck, probeChecks } from '../readiness/host-checks.ts';
 import { ownSealCheck, wouldStaySealed } from '../readiness/seal-checks.ts';
@@ -141,10 +141,8 @@ function certificateChecks({ certificates, names }: NodeFacts, now: number): rea
     ),
     ...names.map(({ setting, host, isCovered }) =>
       isCovered
-        ? go('certificates', setting, `The certificate is valid for ${host}.`)
-        : warn(
-            'certificates',
-            setting,
+        ? CERTIFICATES.of(setting).go(`The certificate is valid for ${host}.`)
+        : CERTIFICATES.of(setting).warn(
             `No listener has a certificate for ${host}.`,
             `Reissue the certificate with that name and send SIGHUP${setting === PUBLIC_NAME ? ', unless the load balancer terminates TLS' : ''}.`,
           ),
@@ -154,7 +152,9 @@ function certificateChecks({ certificates, names }: NodeFacts, now: number): rea
 
 async function witnessChecks(dr: Dr, signal: Signal): Promise<readonly NodeCheck[]> {
   const rows = await witnessRows(dr, signal);
-  return rows.map(({ state, reason, remedy }) => ({ name: 'witness', subject: '', state, reason, remedy }));
+  return rows.flatMap(({ state, reason, remedy }) =>
+    state === 'skipped' ? [] : WITNESS[state](reason, remedy),
+  );
 }
 
 async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Promise<readonly NodeCheck[]> {
@@ -168,7 +168,7 @@ async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Pro
     elsewhere: check,
     unknown: `${check} A busy host can also miss the short deadline, so run the doctor again first.`,
   }[state];
-  return [{ name: 'public-name', subject: '', state: PUBLIC_STATES[state], reason: summary, remedy }];
+  return [PUBLIC_ADDRESS[PUBLIC_STATES[state]](summary, remedy)];
 }
 
 /** Only the primary can tell a secondary that is down from one that the operator's machine cannot reach. */
@@ -180,14 +180,12 @@ function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly
     .filter((one) => one.connected && now - one.lastHeardMonotonic <= SILENT_MS_MAX);
   if (peers.length === 0)
     return [
-      stop('readiness', 'link', 'The primary has no DR secondary.', 'Add one, or rejoin the former primary.'),
+      READINESS.of('link').stop('The primary has no DR secondary.', 'Add one, or rejoin the former primary.'),
     ];
   return peers
     .filter(({ cluster_id }) => !liveSessions.some(({ clusterId }) => clusterId === cluster_id))
     .map(({ cluster_name }) =>
-      stop(
-        'readiness',
-        'link',
+      READINESS.of('link').stop(
         `The DR secondary ${cluster_name} is not connected.`,
         'Start and unseal its nodes, or repair the route from them.',
       ),
@@ -217,9 +215,9 @@ async function readinessChecks(
   if (active) {
     await host.autopilot?.refresh();
     const { checks, summary, can_take_over } = await readiness.refreshed();
-    const refusal = stop('readiness', '', summary, 'Run "holdfast operator dr status" there.');
+    const refusal = READINESS.stop(summary, 'Run "holdfast operator dr status" there.');
     return [
-      ...(can_take_over === null ? [] : [can_take_over ? go('readiness', '', summary) : refusal]),
+      ...(can_take_over === null ? [] : [can_take_over ? READINESS.go(summary) : refusal]),
       ...findingsIn(checks),
     ];
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { go } from '../readiness/check.ts';
+import { TOKEN } from '@holdfast/api/checks';
 import { keysCheck } from '../readiness/keys-check.ts';
 import { onCallTokenChecks, withTokenChecks } from './on-call-token.ts';
 
@@ -9,7 +9,7 @@ test('a working on-call token settles the warning about unused recovery keys, bu
   const states = (hasAutoSeal: boolean, works: boolean) =>
     withTokenChecks(
       [{ ...keysCheck({ ...facts, hasAutoSeal }, 200 * 86_400_000), name: 'readiness' }],
-      works ? [go('token', '', '')] : onCallTokenChecks(undefined, 0),
+      works ? [TOKEN.go('')] : onCallTokenChecks(undefined, 0),
     ).map(({ state }) => state);
   assert.deepEqual(states(true, true), ['go']);
   assert.deepEqual(states(true, false), ['warn', 'stop']);

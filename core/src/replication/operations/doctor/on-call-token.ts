@@ -1,7 +1,8 @@
 /** Checks, against this node's data, whether a token can do what the runbook requires of the on-call token. */
 
+import { TOKEN } from '@holdfast/api/checks';
 import { THRESHOLDS } from '@holdfast/api/conditions/condition';
-import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
+import type { NodeCheck } from '@holdfast/api/doctor/report';
 import {
   ON_CALL,
   ON_CALL_FAILOVER,
@@ -14,7 +15,6 @@ import type { Caller } from '../../../model/logical/context.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { isGranted } from '../../dr/operation-token.ts';
-import { go, stop, warn } from '../readiness/check.ts';
 
 const FAILOVER = {
   operation: 'update',
@@ -34,35 +34,30 @@ export function isPortable({ type, parent }: TokenEntry): boolean {
 export function ownTokenChecks(caller: Caller | undefined, now: number): readonly NodeCheck[] {
   if (caller !== undefined && isPortable(caller.token)) return onCallTokenChecks(caller, now);
   const reason = 'Your token is not an orphan batch token, so it cannot be the on-call token.';
-  return [unknownCheck('token', reason, 'Use the on-call token, or add -on-call-token.')];
+  return [TOKEN.unknown(reason, 'Use the on-call token, or add -on-call-token.')];
 }
 
 /** Checks the on-call token. `holder` is undefined if this node does not accept it. */
 export function onCallTokenChecks(holder: Caller | undefined, now: number): readonly NodeCheck[] {
   if (holder === undefined)
     return [
-      stop(
-        'token',
-        '',
-        'The token has expired, was revoked, or belongs to another deployment.',
-        replace(ON_CALL),
-      ),
+      TOKEN.stop('The token has expired, was revoked, or belongs to another deployment.', replace(ON_CALL)),
     ];
   const { token, acl, policies } = holder;
   const role = onCallRoleOf(policies) ?? ON_CALL;
   if (!isPortable(token)) {
     const flaw = token.type === 'batch' ? 'has a parent' : 'is not a batch token';
-    return [stop('token', '', `The token ${flaw}, so a DR secondary refuses it.`, replace(role))];
+    return [TOKEN.stop(`The token ${flaw}, so a DR secondary refuses it.`, replace(role))];
   }
   const { expireTime } = token;
   const end = expireTime === undefined ? 'does not expire' : `expires at ${utc(expireTime)}`;
   const expiresSoon = expireTime !== undefined && expireTime - now < THRESHOLDS.tokenSeconds * 1000;
   const findings = [
-    ...(expiresSoon ? [warn('token', '', `The token ${end}.`, replace(role))] : []),
+    ...(expiresSoon ? [TOKEN.warn(`The token ${end}.`, replace(role))] : []),
     ...rightsChecks(acl, role),
   ];
   const covered = role === ON_CALL_FAILOVER ? 'failover and rejoin, but no restore' : 'the runbook';
-  return findings.length > 0 ? findings : [go('token', '', `The token covers ${covered}, and ${end}.`)];
+  return findings.length > 0 ? findings : [TOKEN.go(`The token covers ${covered}, and ${end}.`)];
 }
 
 /**
@@ -89,11 +84,9 @@ function rightsChecks(acl: Acl, role: string): readonly NodeCheck[] {
   const shown = gaps.slice(0, PATHS_SHOWN_MAX).map(({ text }) => text);
   if (gaps.length > shown.length) shown.push(`and ${gaps.length - shown.length} more`);
   const reason = `The token lacks capabilities to ${tasks}. It needs ${shown.join('; ')}.`;
-  const finding = isGranted(acl, FAILOVER, false) ? warn : stop;
+  const finding = isGranted(acl, FAILOVER, false) ? TOKEN.warn : TOKEN.stop;
   return [
     finding(
-      'token',
-      '',
       reason,
       `Have an administrator write the policy "${role}" as ${role === ON_CALL ? 'the runbook has it' : 'it is generated'}.`,
     ),

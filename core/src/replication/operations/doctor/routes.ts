@@ -1,8 +1,8 @@
 /** Whether this node reaches the cluster port of every node that it may have to call after an election or a switchover. */
-import { type DoctorPeer, type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
+import { NETWORK } from '@holdfast/api/checks';
+import type { DoctorPeer, NodeCheck } from '@holdfast/api/doctor/report';
 import type { DrContext } from '../../dr/context.ts';
 import { addressesOf } from '../../link/primary-link.ts';
-import { go, stop, warn } from '../readiness/check.ts';
 import { checkClusterPort } from './cluster-port.ts';
 import { failed, hasFailed } from './hops.ts';
 import { MODES } from './modes.ts';
@@ -21,9 +21,7 @@ export async function routeChecks(
   peers: readonly DoctorPeer[],
 ): Promise<readonly NodeCheck[]> {
   if (prober === undefined)
-    return [
-      unknownCheck('network', 'This server has no network to check.', 'Run the doctor on a real node.'),
-    ];
+    return [NETWORK.unknown('This server has no network to check.', 'Run the doctor on a real node.')];
   const isPrimary = dr.state.row().mode === 'primary';
   const checks = await Promise.all([
     ...siblings.map((address) => routeCheck(prober, address, false)),
@@ -42,13 +40,13 @@ export async function routeChecks(
 async function routeCheck(prober: Prober, address: string, mayBeClosed: boolean): Promise<NodeCheck> {
   const { failure, connectMs } = await prober.traceCluster(address, alpn);
   if (failure === undefined || connectMs !== undefined)
-    return go('network', address, 'The cluster port accepts connections.');
+    return NETWORK.of(address).go('The cluster port accepts connections.');
   if (failure.cause === 'refused' && mayBeClosed)
-    return go('network', address, 'The host responds. Its cluster port opens at a promotion.');
+    return NETWORK.of(address).go('The host responds. Its cluster port opens at a promotion.');
   const { reason, remedy } = failed('cluster', failure);
   const ifRefused =
     'Start that node. Check its cluster_addr and cluster_address, and the firewalls in between.';
-  return warn('network', address, reason, failure.cause === 'refused' ? ifRefused : remedy);
+  return NETWORK.of(address).warn(reason, failure.cause === 'refused' ? ifRefused : remedy);
 }
 
 async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promise<readonly NodeCheck[]> {
@@ -65,7 +63,7 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
   const all = await Promise.all(
     addressesOf(row.link).map((address) => checkClusterPort({ ...visit, address })),
   );
-  if (!all.every(hasFailed)) return [go('network', '', 'The active node of the primary responds.')];
+  if (!all.every(hasFailed)) return [NETWORK.go('The active node of the primary responds.')];
   // A wrong certificate, or a handshake that times out, says more than one that a standby node refuses.
   const cause = all
     .flatMap(({ proxy, certificate, tls }) => [
@@ -76,9 +74,7 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
     .find((hop) => hop?.state === 'stop');
   const reason = `The node reaches no active node of the primary, so it cannot replicate. ${cause?.reason ?? ''}`;
   return [
-    stop(
-      'network',
-      '',
+    NETWORK.stop(
       reason.trim(),
       cause?.remedy ?? 'Start the primary, or open its cluster ports to this node.',
     ),

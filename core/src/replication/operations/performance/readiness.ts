@@ -1,5 +1,18 @@
 /** The readiness of a performance secondary or primary, from its status. Pure. */
 
+import {
+  AUDIT,
+  CLOCK,
+  EPOCH,
+  EQUALITY,
+  FILTER,
+  LAG,
+  LINK,
+  MOUNTS,
+  PARTIAL,
+  STORAGE,
+  VERSION,
+} from '@holdfast/api/checks';
 import { counted } from '@holdfast/api/counted';
 import type { PerformanceCheck, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import { PERFORMANCE_CHECK_NAMES } from '@holdfast/api/performance-readiness';
@@ -17,7 +30,7 @@ import type { DeviceState } from '../../../model/audit/broker.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { durationText, timeOrNull } from '../../skeleton/words.ts';
-import { DAMAGE_REMEDY, go, stop, warn } from '../readiness/check.ts';
+import { DAMAGE_REMEDY } from '../readiness/check.ts';
 
 export type ReadinessFacts = {
   readonly status: PerformanceStatus;
@@ -43,9 +56,10 @@ const UPDATE_PRIMARY = 'Run secondary/update-primary with an activation token of
 export function performanceReadinessOf(facts: ReadinessFacts): PerformanceReadiness {
   const { status, clusterName, loss } = facts;
   const order = ({ name }: PerformanceCheck) => PERFORMANCE_CHECK_NAMES.indexOf(name);
-  const checks = [...checksOf(facts), ...facts.keyChecks, ...facts.pluginChecks].toSorted(
-    (one, other) => order(one) - order(other),
-  );
+  // The conditions, and their advice, are about DR replication.
+  const checks = [...checksOf(facts), ...facts.keyChecks, ...facts.pluginChecks]
+    .map(({ code: _, ...check }) => check)
+    .toSorted((one, other) => order(one) - order(other));
   const failed = checks.find(({ state }) => state === 'stop');
   const isSecondary = status.mode === 'secondary' || status.mode === 'bootstrapping';
   const lost = loss === undefined ? null : lossText(loss);
@@ -69,17 +83,10 @@ function checksOf(facts: ReadinessFacts): Checks {
   const { status } = facts;
   switch (status.mode) {
     case 'disabled':
-      return [
-        warn('link', '', 'Performance replication is not enabled.', 'Enable a primary or a secondary.'),
-      ];
+      return [LINK.warn('Performance replication is not enabled.', 'Enable a primary or a secondary.')];
     case 'bootstrapping':
       return [
-        stop(
-          'partial',
-          '',
-          'The initial sync has not finished.',
-          'Wait for it; the status shows its progress.',
-        ),
+        PARTIAL.stop('The initial sync has not finished.', 'Wait for it; the status shows its progress.'),
       ];
     case 'primary':
       return [...primaryChecks(status, facts), ...hostChecks(status, facts)];
@@ -95,31 +102,22 @@ function secondaryChecks(status: PerformanceSecondaryStatus, facts: ReadinessFac
   return [
     linkCheck(status),
     newer === null
-      ? go('epoch', '', `Epoch ${status.epoch} is the latest known to this cluster.`)
-      : stop(
-          'epoch',
-          '',
+      ? EPOCH.go(`Epoch ${status.epoch} is the latest known to this cluster.`)
+      : EPOCH.stop(
           `${newer.cluster_name ?? 'Another cluster'} was promoted in epoch ${newer.epoch}, and its writes are missing here.`,
           status.state === 'merkle-diff' || status.state === 'merkle-sync'
             ? 'Wait for the Merkle sync.'
             : UPDATE_PRIMARY,
         ),
     facts.loss?.kind === 'nothing'
-      ? go('lag', '', 'This cluster has every write of its former primary.')
+      ? LAG.go('This cluster has every write of its former primary.')
       : lagCheck('', status.lag_seconds),
     status.partial
-      ? stop(
-          'partial',
-          '',
-          'The shared data is being resynchronized.',
-          'Wait for it, or choose another secondary.',
-        )
-      : go('partial', '', 'The shared data is a state that the primary had.'),
+      ? PARTIAL.stop('The shared data is being resynchronized.', 'Wait for it, or choose another secondary.')
+      : PARTIAL.go('The shared data is a state that the primary had.'),
     facts.lackingMounts === 0
-      ? go('filter', '', 'This cluster has every shared mount.')
-      : stop(
-          'filter',
-          '',
+      ? FILTER.go('This cluster has every shared mount.')
+      : FILTER.stop(
           lacks,
           'Promote an unfiltered secondary. If there is none, promote with "force": the filtered mounts stay unavailable.',
         ),
@@ -129,15 +127,13 @@ function secondaryChecks(status: PerformanceSecondaryStatus, facts: ReadinessFac
 
 /** Checks the link to the primary. A lost link only warns, because that is exactly when a promotion is needed. */
 function linkCheck({ primaries: [primary], problem }: PerformanceSecondaryStatus): PerformanceCheck {
-  if (primary === undefined) return warn('link', '', 'This cluster follows no primary.', UPDATE_PRIMARY);
+  if (primary === undefined) return LINK.warn('This cluster follows no primary.', UPDATE_PRIMARY);
   const name = primary.cluster_name || 'the primary';
   if (problem === PERFORMANCE_TEXT.pausedByPrimary)
-    return warn('link', '', `Connected to ${name}, but ${problem}.`, PERFORMANCE_TEXT.decideFilter);
-  if (!isDisconnected(primary)) return go('link', '', `Connected to ${name}.`);
+    return LINK.warn(`Connected to ${name}, but ${problem}.`, PERFORMANCE_TEXT.decideFilter);
+  if (!isDisconnected(primary)) return LINK.go(`Connected to ${name}.`);
   const reason = `Not connected to ${name}, so shared writes are refused.${problem === null ? '' : ` Last error: ${problem}.`}`;
-  return warn(
-    'link',
-    '',
+  return LINK.warn(
     reason,
     'Run the doctor on this cluster. If the primary is lost, promote its DR secondary or this cluster.',
   );
@@ -156,34 +152,32 @@ function primaryChecks(status: PerformancePrimaryStatus, facts: ReadinessFacts):
   };
   const link =
     secondaries.length === 0
-      ? warn('link', '', 'No secondary is enrolled.', 'Generate an activation token, and enable a secondary.')
+      ? LINK.warn('No secondary is enrolled.', 'Generate an activation token, and enable a secondary.')
       : connected < secondaries.length
-        ? warn('link', '', count, remedy)
-        : go('link', '', count);
+        ? LINK.warn(count, remedy)
+        : LINK.go(count);
   return [
     problem === null
       ? link
-      : stop('link', '', 'The cluster port is not served.', 'Free the port; the status has the error.'),
+      : LINK.stop('The cluster port is not served.', 'Free the port; the status has the error.'),
     awaited
-      ? warn(
-          'epoch',
-          '',
+      ? EPOCH.warn(
           'The former primary has not rejoined, so it may still accept writes, and its last ones are unknown.',
           'Run update-primary on it, then put-back here.',
         )
-      : go('epoch', '', `Epoch ${status.epoch} is the latest known to this cluster.`),
+      : EPOCH.go(`Epoch ${status.epoch} is the latest known to this cluster.`),
     facts.lackingMounts === 0
-      ? go('filter', '', 'This cluster has every shared mount.')
-      : warn('filter', '', lacks, 'Promote an unfiltered cluster, or disable these mounts.'),
+      ? FILTER.go('This cluster has every shared mount.')
+      : FILTER.warn(lacks, 'Promote an unfiltered cluster, or disable these mounts.'),
     ...secondaries.flatMap(ofSecondary),
   ];
 }
 
 function lagCheck(subject: string, seconds: number | null): PerformanceCheck {
   const remedy = 'Check the link, its bandwidth, and the disk of the secondary.';
-  if (seconds === null) return warn('lag', subject, 'The lag is unknown.', remedy);
+  if (seconds === null) return LAG.of(subject).warn('The lag is unknown.', remedy);
   const reason = `The shared data is at most ${durationText(seconds * 1000)} old.`;
-  return seconds <= LAG_SECONDS_MAX ? go('lag', subject, reason) : warn('lag', subject, reason, remedy);
+  return seconds <= LAG_SECONDS_MAX ? LAG.of(subject).go(reason) : LAG.of(subject).warn(reason, remedy);
 }
 
 /** Merkle roots, version and clock, as of the last contact. */
@@ -200,17 +194,15 @@ function peerChecks(
     'Merkle roots are compared every second while the link is up, and differences are repaired.';
   return [
     matches && !isDisconnected(peer)
-      ? go('equality', subject, 'The Merkle roots match under the filter.')
-      : warn('equality', subject, 'The Merkle roots are not known to match.', compared),
-    peer.build === build && go('version', subject, `Both clusters run ${build}.`),
+      ? EQUALITY.of(subject).go('The Merkle roots match under the filter.')
+      : EQUALITY.of(subject).warn('The Merkle roots are not known to match.', compared),
+    peer.build === build && VERSION.of(subject).go(`Both clusters run ${build}.`),
     peer.build !== build &&
       peer.build !== null &&
-      warn('version', subject, versions, 'Finish the upgrade: first the secondaries, then the primary.'),
-    skewMs < SKEW_MS_MAX && go('clock', subject, skew),
+      VERSION.of(subject).warn(versions, 'Finish the upgrade: first the secondaries, then the primary.'),
+    skewMs < SKEW_MS_MAX && CLOCK.of(subject).go(skew),
     skewMs >= SKEW_MS_MAX &&
-      warn(
-        'clock',
-        subject,
+      CLOCK.of(subject).warn(
         skew,
         'Synchronize both hosts by NTP: batch tokens and secret IDs expire by each clock.',
       ),
@@ -221,12 +213,10 @@ function hostChecks(
   status: PerformancePrimaryStatus | PerformanceSecondaryStatus,
   { audit }: ReadinessFacts,
 ): Checks {
-  const failure = audit.every(({ isFailing }) => isFailing) ? stop : warn;
+  const failure = audit.every(({ isFailing }) => isFailing) ? 'stop' : 'warn';
   const auditRemedy = 'A replicated audit device must be writable on every cluster: see the server log.';
   const conflicts = (status.conflicts ?? []).map(({ path, local_path }) =>
-    warn(
-      'mounts',
-      path,
+    MOUNTS.of(path).warn(
       `The local ${local_path} hides this shared one on this cluster.`,
       'Move or disable one of the two.',
     ),
@@ -234,27 +224,25 @@ function hostChecks(
   return [
     ...audit.map(({ path, isFailing }) =>
       isFailing
-        ? failure('audit', path, 'The audit device fails on this cluster.', auditRemedy)
-        : go('audit', path, 'The audit device works.'),
+        ? AUDIT.of(path)[failure]('The audit device fails on this cluster.', auditRemedy)
+        : AUDIT.of(path).go('The audit device works.'),
     ),
     ...(status.undecided_filters ?? []).map((id) =>
-      warn(
-        'filter',
-        id,
+      FILTER.of(id).warn(
         status.paused_secondaries?.includes(id)
           ? PERFORMANCE_TEXT.linkPaused(id)
           : PERFORMANCE_TEXT.filterUndecided(id),
         PERFORMANCE_TEXT.decideFilter,
       ),
     ),
-    ...(audit.length === 0 ? [go('audit', '', 'No audit device is enabled.')] : []),
-    ...(conflicts.length === 0 ? [go('mounts', '', 'No local mount hides a shared one.')] : conflicts),
+    ...(audit.length === 0 ? [AUDIT.go('No audit device is enabled.')] : []),
+    ...(conflicts.length === 0 ? [MOUNTS.go('No local mount hides a shared one.')] : conflicts),
     ...(status.retained ?? []).map(({ id, kind, path }) =>
-      warn('mounts', path, `This cluster retains ${RETAINED_TEXT[kind]} (${id}).`, RETAINED_REMEDY),
+      MOUNTS.of(path).warn(`This cluster retains ${RETAINED_TEXT[kind]} (${id}).`, RETAINED_REMEDY),
     ),
     status.corrupted_merkle_tree
-      ? failure('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY)
-      : go('storage', '', 'No Merkle check has found corruption.'),
+      ? STORAGE[failure]('The stored data is damaged.', DAMAGE_REMEDY)
+      : STORAGE.go('No Merkle check has found corruption.'),
   ];
 }
 

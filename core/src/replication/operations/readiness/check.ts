@@ -4,21 +4,6 @@ import { CHECKS_THAT_REFUSE_PROMOTE, type Check, type CheckState } from '@holdfa
 /** The index of a state is the value of its gauge. */
 export const CHECK_STATES: readonly CheckState[] = ['go', 'warn', 'stop'];
 
-export function go<Name extends string>(name: Name, subject: string, reason: string): Check<Name> {
-  return { name, subject, state: 'go', reason, remedy: '' };
-}
-
-const finding =
-  (state: CheckState) =>
-  <Name extends string>(name: Name, subject: string, reason: string, remedy: string): Check<Name> => ({
-    name,
-    subject,
-    state,
-    reason,
-    remedy,
-  });
-export const [warn, stop] = [finding('warn'), finding('stop')];
-
 /**
  * Whether this failed check means that the cluster could not serve. Any failed check keeps automatic failover from arming, but
  * once the primary is lost, only these still stop it.

@@ -1,5 +1,6 @@
 /** Gathers the inputs of the readiness checks, and owns the background probes that supply them. `readiness.ts` evaluates them. */
 
+import { VERSION } from '@holdfast/api/checks';
 import type { Check, Readiness } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
 import { Jobs } from '../../../base/jobs.ts';
@@ -20,7 +21,6 @@ import { lastDrill } from '../facts/last-drill.ts';
 import { storedPeerList } from '../facts/peer-registry.ts';
 import { promotionWaitMs } from '../facts/promotion-wait.ts';
 import { drSnapshotOf } from '../facts/snapshot.ts';
-import { warn } from './check.ts';
 import { fitnessChecks } from './fitness-checks.ts';
 import { unattendedAuditChecks } from './host-checks.ts';
 import { HostProbe } from './host-probe.ts';
@@ -156,7 +156,7 @@ export class ReadinessChecker {
     if (role === 'disabled') return [];
     if (role !== 'primary') return [await ownVersionCheck(this.#dr, isReadable && role !== 'syncing')];
     return this.secondaryVersions().catch(() => [
-      warn('version', '', 'What the secondaries can serve is unknown: a read failed.', 'Try again.'),
+      VERSION.warn('What the secondaries can serve is unknown: a read failed.', 'Try again.'),
     ]);
   }
 

@@ -3,11 +3,11 @@
  * token, so a mount in a namespace is shown only as its namespace ID.
  */
 
+import { CALLS } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { recentInterruptions } from '../../../model/mounts/interruptions.ts';
 import { publicPath } from '../../../model/mounts/public-path.ts';
 import type { DrContext } from '../../dr/context.ts';
-import { warn } from './check.ts';
 
 const NAMED_MAX = 8;
 
@@ -21,9 +21,7 @@ export async function interruptionChecks({ deps }: DrContext): Promise<readonly 
   });
   if (names.length === 0) return [];
   return [
-    warn(
-      'plugins',
-      'calls',
+    CALLS.warn(
       `Calls to external systems may have been interrupted in the last 24 hours: ${names.join(', ')}.`,
       'Test the rotated credentials of these mounts, reset those that fail, and look for accounts without a lease. The server log names each mount.',
     ),

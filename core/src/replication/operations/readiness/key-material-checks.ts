@@ -5,6 +5,7 @@
  * shares to keep.
  */
 
+import { KEYS } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { publicPath } from '../../../model/mounts/public-path.ts';
 import { readSealConfig } from '../../../storage/seal/seal-config.ts';
@@ -15,7 +16,6 @@ import { KEY_TEXT, lostRekeyText, settledText } from '../../dr/keys/texts.ts';
 import { listSecondaries } from '../../dr/known-secondaries.ts';
 import { hasRetiredRootKey, LOST_ROTATION_WARNING } from '../../skeleton/root-key/lost-rotation.ts';
 import { drSnapshotOf, isFencedCopy, type SnapshotSource } from '../facts/snapshot.ts';
-import { warn } from './check.ts';
 import { ROOT_KEY_SUBJECT, rootKeyChecks } from './root-key-check.ts';
 
 type KeyCheckContext = SnapshotSource & Pick<Dr, 'keys'>;
@@ -54,7 +54,7 @@ async function lostRekeyChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
     const conflict = await currentConflict(dr);
     if (conflict?.state !== 'open') return [];
     const { reason, remedy } = lostRekeyText(conflict, canCarryOver(conflict));
-    return [warn('keys', 'sys/rekey', reason, remedy)];
+    return [KEYS.of('sys/rekey').warn(reason, remedy)];
   }
   const stopped = (await barrier.read(listSecondaries)).filter(({ lostRekey }) => lostRekey !== undefined);
   const present = stopped.length === 0 ? undefined : await readSealConfig(barrier.ledger);
@@ -62,7 +62,7 @@ async function lostRekeyChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
   return stopped
     .filter(({ lostRekey, usedBy }) => lostRekey?.against === present?.nonce && !follows(usedBy))
     .map(({ id, lostRekey }) =>
-      warn('keys', 'sys/rekey', KEY_TEXT.lackedRekey(id, lostRekey?.time), KEY_TEXT.chooseThere(id)),
+      KEYS.of('sys/rekey').warn(KEY_TEXT.lackedRekey(id, lostRekey?.time), KEY_TEXT.chooseThere(id)),
     );
 }
 
@@ -76,9 +76,7 @@ async function unprotectedChecks(dr: KeyCheckContext): Promise<readonly Check[]>
       ? 'Reconnect a secondary before a failover, or take a backup.'
       : 'After "holdfast operator dr follow", look for it with "holdfast operator dr put-back" on the primary.';
   const check = (subject: string, what: string) =>
-    warn(
-      'keys',
-      subject,
+    KEYS.of(subject).warn(
       what === RESTORED_NAME
         ? 'The restore may have brought back keys that are not yet replicated to any DR secondary.'
         : `No secondary has confirmed the new key material of ${what}.`,
@@ -101,7 +99,7 @@ async function sharesChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
     dr.state.role() === 'primary'
       ? `A cluster without it opens only with the old shares, so ${KEY_TEXT.keepUntil(lacking.length > 0 ? lacking : ['a secondary'])}.`
       : 'Keep the old and the new shares. "holdfast operator dr follow" stops if the new primary lacks the rekey.';
-  return [warn('keys', 'sys/rekey', reason, remedy)];
+  return [KEYS.of('sys/rekey').warn(reason, remedy)];
 }
 
 async function rotationChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
@@ -113,5 +111,5 @@ async function rotationChecks(dr: KeyCheckContext): Promise<readonly Check[]> {
     dr.state.role() === 'primary'
       ? 'Reconnect it, and check its key service. A failover before that brings the retired root key back.'
       : 'Run sys/rotate/root on the new primary before this cluster follows it.';
-  return [warn('keys', ROOT_KEY_SUBJECT, reason, remedy)];
+  return [KEYS.of(ROOT_KEY_SUBJECT).warn(reason, remedy)];
 }

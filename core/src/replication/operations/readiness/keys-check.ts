@@ -2,11 +2,11 @@
  * A readiness check of whether operators still have their key shares. The server cannot know that directly, so it warns when no
  * quorum has used the shares for a long time.
  */
+import { KEYS } from '@holdfast/api/checks';
 import { counted } from '@holdfast/api/counted';
 import type { Check } from '@holdfast/api/failover';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
 import { daysAgo, daysSince } from '../facts/words.ts';
-import { go, warn } from './check.ts';
 
 /** Half a year, because key holders leave and take their shares with them. */
 const QUORUM_AGE_DAYS_MAX = 183;
@@ -29,9 +29,7 @@ export function keysCheck(
   now: number,
 ): Check {
   if (seal.unissued)
-    return warn(
-      'keys',
-      '',
+    return KEYS.warn(
       'This cluster has no recovery keys yet, so nobody can generate a root token or a DR operation token.',
       'Generate them on the primary at sys/rotate/recovery/init.',
     );
@@ -43,15 +41,14 @@ export function keysCheck(
   const remedy = hasToken ? `${REMEDY} The new token replaces the current one.` : REMEDY;
   if (quorumTime === undefined) {
     const unused = (why: string) => `No quorum is known to have used the current shares, ${why}. ${needs}`;
-    if (!hasAutoSeal)
-      return warn('keys', '', unused('for example after a rekey without verification'), remedy);
+    if (!hasAutoSeal) return KEYS.warn(unused('for example after a rekey without verification'), remedy);
     const reason = unused('and auto-unseal does not test them');
     // In a new deployment the shares were issued recently, so there is no need to warn.
     return daysSince(setUp, now) <= QUORUM_AGE_DAYS_MAX
-      ? go('keys', '', reason)
-      : { ...warn('keys', '', reason, remedy), code: 'recovery-keys-untested' };
+      ? KEYS.go(reason)
+      : { ...KEYS.warn(reason, remedy), code: 'recovery-keys-untested' };
   }
   const days = daysSince(quorumTime, now);
   const reason = `A quorum last used the current shares ${daysAgo(days)}. ${needs}`;
-  return days > QUORUM_AGE_DAYS_MAX ? warn('keys', '', reason, remedy) : go('keys', '', reason);
+  return days > QUORUM_AGE_DAYS_MAX ? KEYS.warn(reason, remedy) : KEYS.go(reason);
 }

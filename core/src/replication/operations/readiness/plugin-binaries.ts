@@ -6,6 +6,7 @@
  * The check only warns, so it never blocks a promotion. Readiness needs no token, so it names plugins and never files.
  */
 
+import { PLUGINS } from '@holdfast/api/checks';
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import { toHex, utf8 } from '../../../base/bytes.ts';
@@ -23,7 +24,6 @@ import type { StartChecks, StartProblem } from '../../../model/mounts/start-chec
 import type { ReplicationDeps } from '../../dr/deps.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PLUGIN_NODES_MAX, type SiteBinaries } from '../../dr/protocol/heartbeat.ts';
-import { go, warn } from './check.ts';
 
 type Deps = Pick<ReplicationDeps, 'env' | 'barrier' | 'config' | 'otherNodes'> & {
   readonly plugins: Plugins | undefined;
@@ -148,7 +148,7 @@ export class PluginBinaries {
     const where = sessions.length === 0 ? 'this cluster' : 'this cluster and its connected DR secondaries';
     const findings = [...own.findings, ...ofSecondaries];
     return findings.length === 0
-      ? [go('plugins', '', `Every node of ${where} has the registered plugin binaries.`)]
+      ? [PLUGINS.go(`Every node of ${where} has the registered plugin binaries.`)]
       : findings.map(checkOf);
   }
 
@@ -173,7 +173,7 @@ export class PluginBinaries {
     const [finding] = findingOf(this.#catalog, this.#unused, '', this.report());
     const binaries: NodeCheck = finding
       ? { ...checkOf(finding), state: finding.problems === '' ? 'unknown' : 'warn' }
-      : go('plugins', '', 'This node has the registered plugin binaries, and each starts.');
+      : PLUGINS.go('This node has the registered plugin binaries, and each starts.');
     return [binaries, ...this.#proxyChecks(this.#catalog)];
   }
 
@@ -181,7 +181,7 @@ export class PluginBinaries {
     const names = new Set(entries.flatMap((entry) => this.#deps.plugins?.withheldProxies(entry) ?? []));
     if (names.size === 0) return [];
     const remedy = 'Add the names to plugin_environment, or add "NAME=" if plugins need no proxy.';
-    return [warn('plugins', 'proxy', `This node has ${[...names].join(', ')}, and plugins do not.`, remedy)];
+    return [PLUGINS.of('proxy').warn(`This node has ${[...names].join(', ')}, and plugins do not.`, remedy)];
   }
 
   #isNeeded(): boolean {
@@ -291,7 +291,7 @@ function findingOf(
 function checkOf({ node, problems }: Finding): PluginCheck {
   if (problems === '') {
     const remedy = 'If this persists, start, unseal or connect it, and check the disk of plugin_directory.';
-    return warn('plugins', node, 'Whether it has the registered plugin binaries is unknown.', remedy);
+    return PLUGINS.of(node).warn('Whether it has the registered plugin binaries is unknown.', remedy);
   }
-  return warn('plugins', node, problems, INSTALL);
+  return PLUGINS.of(node).warn(problems, INSTALL);
 }

@@ -3,8 +3,8 @@
  * if any check fails. This file does no I/O.
  */
 
+import { AUDIT, DRILL, LINK, LOST_WRITES, SEAL, STORAGE, WRITES } from '@holdfast/api/checks';
 import { AFTER_EXPORT } from '@holdfast/api/conditions/shared-advice';
-import { withCode } from '@holdfast/api/conditions/table';
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
 import { worstOf } from '@holdfast/api/severity';
@@ -22,7 +22,7 @@ import { type Protection, protectionOf, protectionText } from '../facts/protecti
 import type { DrSnapshot } from '../facts/snapshot.ts';
 import { sourceSummary } from '../facts/source.ts';
 import { clusterNameOf, daysAgo, daysSince, OR_BATCH_TOKEN } from '../facts/words.ts';
-import { DAMAGE_REMEDY, go, stop, warn } from './check.ts';
+import { DAMAGE_REMEDY } from './check.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
 import { ownSealCheck, peerSealChecks } from './seal-checks.ts';
@@ -63,9 +63,7 @@ const UNKNOWN = {
   lag_unknown_since: null,
   checked_at: null,
 } as const;
-const EXPORTED = stop(
-  'link',
-  'writes',
+const EXPORTED = WRITES.stop(
   'The data was exported to Vault or OpenBao, so no cluster of this set serves clients.',
   AFTER_EXPORT,
 );
@@ -81,9 +79,7 @@ export function readinessOf(facts: ReadinessFacts): Readiness {
     ...(hostChecks(snapshot, probe) ?? []),
     ...(role === 'bootstrapping' ? [] : [sealCheck(facts), storageCheck(facts)]),
     ...peerSealChecks(snapshot),
-  ]
-    .map(withCode)
-    .toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
+  ].toSorted((one, other) => CHECK_NAMES.indexOf(one.name) - CHECK_NAMES.indexOf(other.name));
   return {
     ...UNKNOWN,
     cluster_name: self.clusterName ?? '',
@@ -98,7 +94,7 @@ export function sealedReadiness(name: string, hasAutoSeal = false): Readiness {
   const remedy = hasAutoSeal
     ? 'Run "holdfast status" for the cause. The node unseals itself once its key service works, unless an operator sealed it.'
     : 'Run "holdfast operator unseal". A DR secondary uses the key shares of its primary.';
-  const check = { ...stop('seal', '', 'This node is sealed.', remedy), code: 'sealed' } as const;
+  const check = { ...SEAL.stop('This node is sealed.', remedy), code: 'sealed' } as const;
   const summary = `${name || 'This cluster'} can take over: no. ${check.reason}`;
   return { ...UNKNOWN, cluster_name: name, state: 'stop', can_take_over: false, summary, checks: [check] };
 }
@@ -153,7 +149,7 @@ function primaryChecks({ snapshot, stored }: ReadinessFacts): readonly Check[] {
   if (lost?.state !== 'stranded') return [link];
   // A lost key version stays lost until an operator acts.
   const remedy = `List the writes with "holdfast operator dr put-back", and put them back with -all or by path. If you leave any out, delete the set with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it. ${OR_BATCH_TOKEN}`;
-  return [link, warn('lag', 'lost writes', lost.summary, remedy)];
+  return [link, LOST_WRITES.warn(lost.summary, remedy)];
 }
 
 function protectionCheck(protection: Protection): Check {
@@ -165,7 +161,7 @@ function protectionCheck(protection: Protection): Check {
     known === 0
       ? 'Add a DR secondary, or rejoin a former one with "holdfast operator dr follow".'
       : 'Run "holdfast operator dr status" on each secondary, and revoke those that are permanently lost.';
-  return caughtUp > 0 && absent === '' ? go('link', '', reason) : warn('link', '', reason, remedy);
+  return caughtUp > 0 && absent === '' ? LINK.go(reason) : LINK.warn(reason, remedy);
 }
 
 /** The checks that only a promotable cluster needs. */
@@ -178,17 +174,15 @@ function takeOverChecks(facts: ReadinessFacts): readonly Check[] {
     stored?.seal &&
       keysCheck({ seal: stored.seal, hasToken: stored.hasToken, quorumTime, hasAutoSeal, setUp }, now),
     stored && drillCheck(stored.drill, setUp ?? 0, now),
-    probe?.audit.length === 0 ? go('audit', '', 'No audit device is enabled.') : undefined,
+    probe?.audit.length === 0 ? AUDIT.go('No audit device is enabled.') : undefined,
   ].filter((check) => check !== undefined);
 }
 
 function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
   if (probe?.keyringOpens !== false)
-    return autoSeal ? ownSealCheck(autoSeal) : go('seal', '', 'This node is unsealed.');
+    return autoSeal ? ownSealCheck(autoSeal) : SEAL.go('This node is unsealed.');
   const reason = 'The primary has changed its root key, and this node still holds the old one.';
-  return warn(
-    'seal',
-    '',
+  return SEAL.warn(
     reason,
     'If the primary is lost, seal this node and unseal it with the latest key shares.',
   );
@@ -198,25 +192,25 @@ function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
   const { now, unverified, ledger } = snapshot;
   const remedy = 'Check the disk or database, and the server log.';
   if (snapshot.isDamaged)
-    return { ...stop('storage', '', 'The stored data is damaged.', DAMAGE_REMEDY), code: 'damage' };
-  if (stored === undefined) return stop('storage', '', 'The storage cannot be read.', remedy);
+    return { ...STORAGE.stop('The stored data is damaged.', DAMAGE_REMEDY), code: 'damage' };
+  if (stored === undefined) return STORAGE.stop('The storage cannot be read.', remedy);
   if (ledger.inbox?.failure !== undefined) {
     const reason = `A promotion must first apply ${walEntries(unappliedRecords(snapshot))}, and that fails: ${ledger.inbox.failure}.`;
-    return stop('storage', '', reason, remedy);
+    return STORAGE.stop(reason, remedy);
   }
-  if (probe?.commit === 'failed') return stop('storage', '', 'The storage failed a test write.', remedy);
+  if (probe?.commit === 'failed') return STORAGE.stop('The storage failed a test write.', remedy);
   const checked = stored.check && utc(stored.check.time, now);
   if (stored.check?.corrupted) {
     const again = 'The repair is being verified.';
-    return warn('storage', '', `The Merkle check at ${checked} found corruption.`, again);
+    return STORAGE.warn(`The Merkle check at ${checked} found corruption.`, again);
   }
   const ms = probe?.commit ?? 0;
-  if (ms > COMMIT_MS_MAX) return warn('storage', '', `A test write took ${durationText(ms)}.`, remedy);
+  if (ms > COMMIT_MS_MAX) return STORAGE.warn(`A test write took ${durationText(ms)}.`, remedy);
   if (unverified !== undefined) {
     const wait = 'The verification runs in the background. A promotion need not wait for it.';
-    return warn('storage', '', `The data is ${UNVERIFIED}.`, wait);
+    return STORAGE.warn(`The data is ${UNVERIFIED}.`, wait);
   }
-  return go('storage', '', `The storage is healthy.${checked ? ` All data was intact at ${checked}.` : ''}`);
+  return STORAGE.go(`The storage is healthy.${checked ? ` All data was intact at ${checked}.` : ''}`);
 }
 
 function drillCheck(drill: LastDrill | undefined, setUp: number, now: number): Check {
@@ -224,10 +218,10 @@ function drillCheck(drill: LastDrill | undefined, setUp: number, now: number): C
   if (drill === undefined) {
     const reason = 'No drill has run on this cluster.';
     return daysSince(setUp, now) <= DRILL_DAYS_MAX
-      ? go('drill', '', `${reason} The deployment is new.`)
-      : warn('drill', '', reason, remedy);
+      ? DRILL.go(`${reason} The deployment is new.`)
+      : DRILL.warn(reason, remedy);
   }
   const days = daysSince(drill.time, now);
   const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${daysAgo(days)}.`;
-  return drill.passed && days <= DRILL_DAYS_MAX ? go('drill', '', reason) : warn('drill', '', reason, remedy);
+  return drill.passed && days <= DRILL_DAYS_MAX ? DRILL.go(reason) : DRILL.warn(reason, remedy);
 }

@@ -1,9 +1,9 @@
 /** A readiness check, for DR and performance replication, of whether a cluster still uses a root key that a rotation retired. */
+import { KEYS } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { hasRetiredRootKey } from '../../skeleton/root-key/lost-rotation.ts';
 import { REPLICATION_TEXT as TEXT } from '../../skeleton/texts.ts';
-import { warn } from './check.ts';
 
 export const ROOT_KEY_SUBJECT = 'sys/rotate/root';
 
@@ -17,9 +17,9 @@ export async function rootKeyChecks(
 ): Promise<readonly Check<'keys'>[]> {
   if (awaited !== undefined)
     return [
-      warn('keys', ROOT_KEY_SUBJECT, `No writes arrive: ${TEXT.awaitsSeal(awaited)}.`, TEXT.repairSeal),
+      KEYS.of(ROOT_KEY_SUBJECT).warn(`No writes arrive: ${TEXT.awaitsSeal(awaited)}.`, TEXT.repairSeal),
     ];
   return (await hasRetiredRootKey(barrier))
-    ? [warn('keys', ROOT_KEY_SUBJECT, TEXT.lostRotation, TEXT.rotateAgain)]
+    ? [KEYS.of(ROOT_KEY_SUBJECT).warn(TEXT.lostRotation, TEXT.rotateAgain)]
     : [];
 }

@@ -2,11 +2,11 @@
  * Whether each cluster of the replication set would unseal itself after a restart. A failing seal only warns: a cluster that is
  * unsealed can take over without its key service. Pure.
  */
+import { SEAL } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { isPrimaryReachable, SILENT_MS_MAX } from '../../dr/facts/serving.ts';
 import type { SealCondition, SealReport } from '../../dr/protocol/seal-report.ts';
 import type { DrSnapshot } from '../facts/snapshot.ts';
-import { go, warn } from './check.ts';
 
 type Problem = { readonly reason: string; readonly remedy: string };
 
@@ -77,7 +77,7 @@ export function peerSealChecks(snapshot: DrSnapshot): readonly Check[] {
 function sealCheck(subject: string, owner: string, { type, condition }: SealReport): Check {
   const seal = `The ${type} seal of ${owner}`;
   if (condition === 'healthy')
-    return go('seal', subject, `${seal} works, so a restart needs no key holders.`);
+    return SEAL.of(subject).go(`${seal} works, so a restart needs no key holders.`);
   const { reason, remedy } = PROBLEMS[condition];
-  return warn('seal', subject, `${seal} ${reason}`, remedy);
+  return SEAL.of(subject).warn(`${seal} ${reason}`, remedy);
 }

@@ -3,6 +3,7 @@
  * file does no I/O.
  */
 
+import { EPOCH, EQUALITY, LAG, LINK } from '@holdfast/api/checks';
 import { DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
 import type { Check } from '@holdfast/api/failover';
 import { lagUnknownSince, missingRecords } from '../../dr/facts/outlook.ts';
@@ -10,7 +11,6 @@ import { isPrimaryReachable, servingClusterOf, silentMs } from '../../dr/facts/s
 import { durationText, utc, walEntries } from '../../skeleton/words.ts';
 import { type DrSnapshot, isFencedCopy } from '../facts/snapshot.ts';
 import { clusterNameOf, nameAndAddressOf } from '../facts/words.ts';
-import { go, stop, warn } from './check.ts';
 import { sourceChecks } from './source-checks.ts';
 
 const LAG_MS_MAX = 5000;
@@ -33,7 +33,7 @@ export function secondaryChecks(facts: DrSnapshot): readonly Check[] {
   if (facts.view.source !== undefined) return sourceChecks(facts.view.source, facts.now);
   if (isFencedCopy(facts)) {
     const reason = `This cluster is a restored copy, and was fenced because ${clusterNameOf(servingClusterOf(facts))} served.`;
-    return [stop('epoch', '', reason, DETACH_COPY)];
+    return [EPOCH.stop(reason, DETACH_COPY)];
   }
   return [linkCheck(facts), epochCheck(facts), lagCheck(facts), equalityCheck(facts)];
 }
@@ -43,14 +43,12 @@ function linkCheck(facts: DrSnapshot): Check {
   const { row, view, role, now } = facts;
   const link = row.mode === 'secondary' || row.mode === 'bootstrapping' ? row.link : undefined;
   if (link === undefined || role === 'replaced')
-    return warn('link', '', 'This cluster does not follow an active primary.', FOLLOW);
+    return LINK.warn('This cluster does not follow an active primary.', FOLLOW);
   const primary = link.primaryClusterName || 'the primary';
-  if (isPrimaryReachable(facts)) return go('link', '', `Connected to ${primary}.`);
+  if (isPrimaryReachable(facts)) return LINK.go(`Connected to ${primary}.`);
   const { contact, error } = view;
   if (contact?.sealed)
-    return warn(
-      'link',
-      '',
+    return LINK.warn(
       'The primary was demoted.',
       'Promote a DR secondary, then run "holdfast operator dr follow" on the others.',
     );
@@ -59,7 +57,7 @@ function linkCheck(facts: DrSnapshot): Check {
       ? `No contact with ${primary} yet.`
       : `Last contact with ${primary} was at ${utc(contact.time, now)}, ${durationText(silentMs(facts) ?? 0)} ago, from ${contact.address ?? link.primaryAddress}.`;
   const remedy = view.refused ? LINK_REMEDIES[view.refused] : UNREACHABLE;
-  return warn('link', '', error === undefined ? lastContact : `${lastContact} Last error: ${error}.`, remedy);
+  return LINK.warn(error === undefined ? lastContact : `${lastContact} Last error: ${error}.`, remedy);
 }
 
 function epochCheck(facts: DrSnapshot): Check {
@@ -71,20 +69,18 @@ function epochCheck(facts: DrSnapshot): Check {
       serving === undefined
         ? 'Another cluster holds WAL entries that this one has lost.'
         : `${nameAndAddressOf(serving)} took over in epoch ${serving.epoch}, and its writes are missing here.`;
-    return stop('epoch', '', reason, FOLLOW);
+    return EPOCH.stop(reason, FOLLOW);
   }
   const theirs = view.contact?.head.epoch.counter ?? mine;
-  if (theirs <= mine) return go('epoch', '', `Epoch ${mine} is the latest known to this cluster.`);
+  if (theirs <= mine) return EPOCH.go(`Epoch ${mine} is the latest known to this cluster.`);
   const reason = `The data is of epoch ${mine}, and ${clusterNameOf(servingClusterOf(facts))} writes in epoch ${theirs}.`;
-  return warn('epoch', '', reason, 'Wait until this cluster has caught up.');
+  return EPOCH.warn(reason, 'Wait until this cluster has caught up.');
 }
 
 function lagCheck(facts: DrSnapshot): Check {
   const { role, view, monotonic } = facts;
   if (role === 'syncing' || role === 'bootstrapping') {
-    return stop(
-      'lag',
-      '',
+    return LAG.stop(
       'The data is incomplete until the synchronization ends.',
       'Wait for it, or choose another DR secondary.',
     );
@@ -94,7 +90,7 @@ function lagCheck(facts: DrSnapshot): Check {
     const cause = view.contact
       ? "this cluster lacks its primary's epoch"
       : 'no primary has reported its last WAL index';
-    return warn('lag', '', `The lag is unknown: ${cause}.`, FOLLOW);
+    return LAG.warn(`The lag is unknown: ${cause}.`, FOLLOW);
   }
   const ageMs = view.fresh && monotonic - view.fresh.monotonic;
   const later = `${ageMs === undefined ? 'Later writes' : `Writes of the last ${durationText(ageMs)}`} may be missing.`;
@@ -103,23 +99,23 @@ function lagCheck(facts: DrSnapshot): Check {
   const since = lagUnknownSince(facts);
   if (since !== undefined) {
     const least = records === 0 ? '' : ` At least ${walEntries(records)} did not arrive.`;
-    return warn('lag', '', `The lag is unknown since ${utc(since, facts.now)}.${least} ${later}`, choose);
+    return LAG.warn(`The lag is unknown since ${utc(since, facts.now)}.${least} ${later}`, choose);
   }
   const behind = `This cluster is ${walEntries(records)} behind`;
   const current = view.contact?.sealed ? records === 0 : ageMs !== undefined && ageMs <= LAG_MS_MAX;
-  if (current) return go('lag', '', `${behind}.`);
+  if (current) return LAG.go(`${behind}.`);
   const remedy = isPrimaryReachable(facts)
     ? 'Check the network bandwidth and the disk of this host.'
     : choose;
-  return warn('lag', '', `${behind} the last known WAL index. ${later}`, remedy);
+  return LAG.warn(`${behind} the last known WAL index. ${later}`, remedy);
 }
 
 function equalityCheck({ view, now, ledger, role }: DrSnapshot): Check {
   const equal = role === 'syncing' ? undefined : view.contact?.equal;
   const remedy = 'Merkle roots are compared automatically once this cluster has caught up.';
   if (equal === undefined)
-    return warn('equality', '', 'The data has not been verified against a primary yet.', remedy);
+    return EQUALITY.warn('The data has not been verified against a primary yet.', remedy);
   const reason = `The Merkle roots of both clusters matched at ${utc(equal.time, now)}, at index ${equal.index}.`;
   const holds = equal.index === ledger.head().index || now - equal.time <= COMPARISON_AGE_MS_MAX;
-  return holds ? go('equality', '', reason) : warn('equality', '', reason, remedy);
+  return holds ? EQUALITY.go(reason) : EQUALITY.warn(reason, remedy);
 }

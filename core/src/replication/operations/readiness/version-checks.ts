@@ -4,6 +4,7 @@
  * Readiness can be read without a token, so the checks name mount types and never paths.
  */
 
+import { VERSION } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
 import { itemsAfter } from '../../../model/mounts/stored-table.ts';
@@ -13,7 +14,6 @@ import { isPrimaryReachable, SILENT_MS_MAX, servingFacts } from '../../dr/facts/
 import { ABILITIES, type Abilities, buildOf } from '../../link/program.ts';
 import type { ReplicationConfig } from '../../skeleton/deps.ts';
 import { utc } from '../../skeleton/words.ts';
-import { go, stop, warn } from './check.ts';
 
 type PeerVersion = {
   readonly role: 'primary' | 'secondary';
@@ -40,7 +40,7 @@ export async function secondaryVersionChecks(dr: DrContext): Promise<readonly Ch
     if (gap === undefined) checks.push(compareVersionsCheck(config, other));
     else {
       const reason = `${describePeerVersion(other)}, which cannot serve ${gap}. After a promotion those requests would fail.`;
-      checks.push(stop('version', id, reason, `Upgrade the secondary to ${mine}. It has all the data.`));
+      checks.push(VERSION.of(id).stop(reason, `Upgrade the secondary to ${mine}. It has all the data.`));
     }
   }
   return checks;
@@ -56,9 +56,9 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
   const gap = unservedMounts(ABILITIES, used);
   if (gap !== undefined) {
     const reason = `This cluster runs ${mine}, which cannot serve ${gap}. After a promotion those requests would fail.`;
-    return stop('version', '', reason, 'Upgrade this cluster. It has all the data.');
+    return VERSION.stop(reason, 'Upgrade this cluster. It has all the data.');
   }
-  if (contact?.software === undefined) return go('version', '', `This cluster runs ${mine}.`);
+  if (contact?.software === undefined) return VERSION.go(`This cluster runs ${mine}.`);
   const unreachableSince = isPrimaryReachable(facts) ? undefined : utc(contact.time, facts.now);
   const check = compareVersionsCheck(config, {
     role: 'primary',
@@ -77,7 +77,7 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
         ]
       : []),
   ];
-  return more.length === 0 ? check : warn('version', '', [check.reason, ...more].join(' '), UPGRADE);
+  return more.length === 0 ? check : VERSION.warn([check.reason, ...more].join(' '), UPGRADE);
 }
 
 function describePeerVersion({ role, software, unreachableSince }: PeerVersion): string {
@@ -89,12 +89,12 @@ function describePeerVersion({ role, software, unreachableSince }: PeerVersion):
 function compareVersionsCheck(config: ReplicationConfig, other: PeerVersion): Check {
   const mine = buildOf(config);
   const both = `${describePeerVersion(other)}, and this cluster runs ${mine}.`;
-  if (other.software !== mine) return warn('version', other.id, both, UPGRADE);
+  if (other.software !== mine) return VERSION.of(other.id).warn(both, UPGRADE);
   if (other.apiLevel !== undefined && other.apiLevel !== config.apiLevel) {
     const reason = `The ${other.role} reported the Vault API level ${other.apiLevel}, and this cluster reports ${config.apiLevel}. A failover would change the fields that Terraform sends.`;
-    return warn('version', other.id, reason, 'Set the same vault_api_level on all nodes of both clusters.');
+    return VERSION.of(other.id).warn(reason, 'Set the same vault_api_level on all nodes of both clusters.');
   }
-  return go('version', other.id, other.unreachableSince === undefined ? `Both clusters run ${mine}.` : both);
+  return VERSION.of(other.id).go(other.unreachableSince === undefined ? `Both clusters run ${mine}.` : both);
 }
 
 function unservedMounts({ types }: Abilities, used: readonly string[]): string | undefined {

@@ -1,9 +1,9 @@
 /** The doctor's check for plugins that are in use and not in the catalog, as after a migration. It reads every mount that can have one. */
-import { type NodeCheck, unknownCheck } from '@holdfast/api/doctor/report';
+import { PLUGINS } from '@holdfast/api/checks';
+import type { NodeCheck } from '@holdfast/api/doctor/report';
 import { messageOf } from '@holdfast/api/values';
 import { paceOf } from '../../../base/pace.ts';
 import { whyUnregistered } from '../../../model/mounts/closed.ts';
-import { warn } from '../../../replication/operations/readiness/check.ts';
 import type { Core } from '../../kernel/core.ts';
 import { pluginsInUse } from './usage.ts';
 
@@ -15,10 +15,10 @@ export async function unregisteredChecks(core: Core): Promise<readonly NodeCheck
       const remedy = await core.store.read((tx) => whyUnregistered(tx, id));
       if (remedy === undefined) continue;
       const reason = 'It is in use but not registered, so its mounts or connections are unavailable.';
-      checks.push(warn('plugins', `${id.kind} ${id.name}`, reason, remedy));
+      checks.push(PLUGINS.of(`${id.kind} ${id.name}`).warn(reason, remedy));
     }
   } catch (failure) {
-    return [unknownCheck('plugins', `The mounts could not be read: ${messageOf(failure)}.`, 'Try again.')];
+    return [PLUGINS.unknown(`The mounts could not be read: ${messageOf(failure)}.`, 'Try again.')];
   }
   return checks;
 }

@@ -3,14 +3,10 @@
  * reports name. A visit is one request for a node's report, with the measured offset of its clock. Requests follow no redirect,
  * so a token is sent only to an address that was verified.
  */
+import { CERTIFICATES, TOKEN } from '@holdfast/api/checks';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
 import type { Generated } from '@holdfast/api/doctor/files';
-import {
-  authorityOf,
-  type DeploymentReport,
-  type NodeReport,
-  unknownCheck,
-} from '@holdfast/api/doctor/report';
+import { authorityOf, type DeploymentReport, type NodeReport } from '@holdfast/api/doctor/report';
 import { type ExamineOptions, examineNodes, type Visit, type Visitor } from '@holdfast/api/survey/examine';
 import { addressOf, servingSite } from '@holdfast/api/survey/survey';
 import { type Obstacle, obstacle } from '@holdfast/api/survey/token-rule';
@@ -103,12 +99,8 @@ function obstacleOf(error: unknown): Obstacle {
         'Start the node, or open its API port to this machine.',
       );
     const refusal = `The certificate cannot be verified, so no token was sent: ${reason.replace(/.*x509: /, '')}.`;
-    const check = unknownCheck(
-      'certificates',
-      refusal,
-      'Install a valid certificate for this name and send SIGHUP, or add its CA to -ca-cert.',
-    );
-    return { problem: tls === 'expired' ? { ...check, state: 'stop' } : check };
+    const remedy = 'Install a valid certificate for this name and send SIGHUP, or add its CA to -ca-cert.';
+    return { problem: CERTIFICATES[tls === 'expired' ? 'stop' : 'unknown'](refusal, remedy) };
   }
   const status = error instanceof ApiError ? error.status : undefined;
   const cause =
@@ -116,7 +108,7 @@ function obstacleOf(error: unknown): Obstacle {
   if (status === 403) {
     const remedy =
       'It must be valid on that cluster, with update and sudo on sys/replication/dr/doctor/*. Check that replication has caught up.';
-    return { problem: unknownCheck('token', 'The node refuses the token.', remedy) };
+    return { problem: TOKEN.unknown('The node refuses the token.', remedy) };
   }
   return obstacle(`The node gave no report: ${cause}.`, 'Run "holdfast status" there, and read its log.');
 }
