@@ -119,7 +119,7 @@ function hostileStatus(mode: 'primary' | 'secondary', text: string): unknown {
     known_primary_cluster_addrs: [text],
     primaries: [row],
     known_secondaries: [text, 'other'],
-    secondaries: [{ ...row, last_heartbeat: text, version: text, merkle_root: text }],
+    secondaries: [{ ...row, last_heartbeat: text, build: text, merkle_root: text }],
     merkle_root: text,
     primary_merkle_root: text,
     last_contact: text,
@@ -127,7 +127,7 @@ function hostileStatus(mode: 'primary' | 'secondary', text: string): unknown {
     epoch: { counter: 1, id: text },
     last_promotion: { time: text },
     commands: [{ command: 'promote', allowed: false, reason: text }],
-    serving: { cluster_name: text, cluster_id: text, api_address: text, since: text, last_heard: text },
+    serving: { ...row, cluster_name: text, cluster_id: text, since: text, last_heard: text },
     checks: [{ name: text, subject: text, state: 'stop', reason: text, remedy: text }],
     if_promoted: { possible: 'no', reason: text, stops: text, summary: text },
   };

@@ -28,13 +28,13 @@ export function contactOf(dr: DrStatus, now: number): Contact {
   if (dr.role === 'replaced') return { kind: 'replaced' };
   if (dr.role === 'idle') return { kind: 'none' };
   // On a warm standby, use whether the Vault or OpenBao source serves: it may do so even though updates from it have stopped.
-  const isReachable = dr.source?.serves ?? dr.connectionState === 'ready';
-  if (!isReachable && (dr.linkRefusal === 'revoked' || dr.linkRefusal === 'replaced'))
-    return { kind: dr.linkRefusal };
-  if (!isReachable && dr.primarySealed) return { kind: 'demoted' };
-  const time = dr.lastContact;
+  const isReachable = dr.source?.serves ?? dr.connection_state === 'ready';
+  if (!isReachable && (dr.link_refusal === 'revoked' || dr.link_refusal === 'replaced'))
+    return { kind: dr.link_refusal };
+  if (!isReachable && dr.primary_sealed) return { kind: 'demoted' };
+  const time = dr.last_contact;
   const secondsAgo =
-    dr.secondsSinceContact ??
+    dr.seconds_since_contact ??
     (time === undefined ? Number.NaN : Math.max(0, (now - Date.parse(time)) / 1000));
   if (time === undefined || Number.isNaN(secondsAgo)) return { kind: 'never' };
   return isReachable && secondsAgo < SILENT_SECONDS

@@ -3,18 +3,14 @@ import { test } from 'node:test';
 import { rowAgreement, secondaryAgreement } from './agreement.ts';
 import { parseDr } from './facts.ts';
 
-test('numeric strings become numbers, and missing values are undefined', () => {
+test('an unknown value is undefined, and a missing list is empty', () => {
   const dr = parseDr({
     mode: 'primary',
-    secondaries: [
-      { node_id: 'b', connection_status: 'connected', clock_skew_ms: '-3', last_heartbeat: null },
-    ],
+    secondaries: [{ last_heartbeat: null }],
     known_secondaries: null,
+    fenced: null,
   });
-  assert.equal(dr.secondaries[0]?.clockSkewMs, -3);
-  assert.equal(dr.secondaries[0]?.lastHeartbeat, undefined);
-  assert.equal(dr.secondaries[0]?.lagRecords, undefined);
-  assert.deepEqual(dr.knownSecondaries, []);
+  assert.deepEqual([dr.secondaries, dr.known_secondaries, dr.fenced], [[{}], [], undefined]);
 });
 
 test('a status of any shape is read without an error', () => {
@@ -69,24 +65,4 @@ test('a side that is unreachable is never reported as equal', () => {
   const row = primary.secondaries[0];
   assert.ok(row);
   assert.equal(rowAgreement(primary, row).text, 'Equal at the last contact');
-});
-
-test('a fence reports its reason, time and epoch', () => {
-  const time = '2024-01-01T00:00:00Z';
-  const dr = parseDr({
-    mode: 'primary',
-    fenced: {
-      reason: 'another was promoted',
-      copy: false,
-      time,
-      epoch: { counter: 2, cluster_id: '9f', time },
-    },
-  });
-  assert.deepEqual(dr.fenced, {
-    reason: 'another was promoted',
-    isCopy: false,
-    time,
-    epoch: 2,
-  });
-  assert.equal(parseDr({ mode: 'primary', fenced: null }).fenced, undefined);
 });

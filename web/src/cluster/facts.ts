@@ -1,171 +1,62 @@
 /**
  * Parses the server's unauthenticated status responses (seal status, health and DR status) into the types that the pages use.
- * Other code trusts the results. A "file copy" is an initial sync that transfers the primary's storage files.
+ * Other code trusts the results.
  */
 
-import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import {
-  type CommandStatus,
   DR_MODES,
   DR_ROLES,
   type DrRole,
-  type EpochStatus,
-  type FencedStatus,
-  type InitialCopyStatus,
   type LinkStatus,
+  type PromotionOutlook,
   type PromotionStatus,
-  type ReindexStatus,
   type SecondaryLink,
+  type ServingStatus,
   type StatusFields,
 } from '@holdfast/api/dr-status';
-import type { LostWrites } from '@holdfast/api/failover';
-import type { SourceStatus } from '@holdfast/api/warm-standby';
 import type { Json } from '../api/call.ts';
-import { list, number, object, text, type Unchecked } from './json-fields.ts';
-import { type Situation, situationOf } from './situation.ts';
+import { list, number, object, text } from './json-fields.ts';
 
-/** A DR command, and whether the cluster's current role allows it. */
-export type Command = {
-  readonly command: string;
-  readonly allowed: boolean;
-  /** Refused, but allowed with `force`. */
-  readonly forcible: boolean;
-  readonly reason: string;
+/** `T` with undefined in place of null, which the API sends for what is unknown. */
+type Known<T> = {
+  readonly [field in keyof T]: null extends T[field] ? NonNullable<T[field]> | undefined : T[field];
 };
 
-/** One secondary, as its primary reports it. */
-export type SecondaryRow = {
-  readonly id: string;
-  readonly apiAddress: string;
-  readonly clusterAddress: string;
-  readonly connected: boolean;
-  /** The time of the last heartbeat (RFC 3339); undefined before the first. */
-  readonly lastHeartbeat: string | undefined;
-  readonly state: string;
-  readonly durableIndex: number | undefined;
-  readonly appliedIndex: number | undefined;
-  readonly lagRecords: number | undefined;
-  /** Since when the secondary has not responded (RFC 3339); undefined while it responds. */
-  readonly lagUnknownSince: string | undefined;
-  /** Its Merkle root at the last heartbeat, and the WAL index that belongs to it. */
-  readonly merkleRoot: string;
-  readonly merkleRootIndex: number | undefined;
-  readonly silentSeconds: number;
-  readonly roundTripMs: number;
-  readonly clockSkewMs: number;
-  readonly strandedRecords: number;
-  /** Its data came by a file copy, and is not yet verified. */
-  readonly isUnverified: boolean;
-  readonly version: string;
+export type SecondaryRow = Known<SecondaryLink>;
+export type Serving = Known<ServingStatus>;
+export type Promotion = Known<PromotionStatus>;
+
+/** The values of fields that only some modes have. */
+const BLANK = {
+  state: '',
+  cluster_id: '',
+  build: '',
+  merkle_root: '',
+  primary_cluster_addr: '',
+  primary_build: '',
+  primary_merkle_root: '',
+  secondary_id: '',
+  connection_state: '',
+  last_error: '',
+  stranded_sets: 0,
+  known_secondaries: [] as StatusFields['known_secondaries'],
+  known_primary_cluster_addrs: [] as StatusFields['known_primary_cluster_addrs'],
+  primaries: [] as StatusFields['primaries'],
+  commands: [] as StatusFields['commands'],
+  checks: [] as StatusFields['checks'],
 };
 
-/** The primary, as a secondary reports it. */
-export type PrimaryOfSecondary = {
-  readonly apiAddress: string;
-  readonly clusterAddress: string;
-  readonly connected: boolean;
-  readonly lastHeartbeat: string | undefined;
-  readonly roundTripMs: number;
-  readonly clockSkewMs: number;
-};
-
-/** The last promotion of this cluster. */
-export type Promotion = {
-  readonly time: string;
-  readonly planned: boolean;
-  readonly forced: boolean;
-  readonly lastIndex: number;
-  /** The number of WAL entries known to be lost. Undefined if the old primary had announced no index. */
-  readonly knownLostRecords: number | undefined;
-  /** The number of writes that only the former primary had, by its own report. Undefined until it rejoins. */
-  readonly strandedRecords: number | undefined;
-  /** How many of them it still keeps. An earlier release does not report this. */
-  readonly strandedKept: number | undefined;
-  /**
-   * Set after a warm standby was promoted: describes its last snapshot, and whether the Vault or OpenBao source was written to
-   * after it.
-   */
-  readonly sourceSummary?: string;
-};
-
-/** Why a former primary serves no clients. */
-export type Fence = {
-  readonly reason: string;
-  /** This cluster was restored from a snapshot of another cluster, which still serves. */
-  readonly isCopy: boolean;
-  /** RFC 3339. */
-  readonly time: string;
-  /** The epoch of the primary that replaced it. */
-  readonly epoch: number | undefined;
-};
-
-export type DrMode = StatusFields['mode'] | 'unsupported';
-
-export type DrStatus = DrFacts & Situation;
-
-type DrFacts = {
-  readonly mode: DrMode;
+type Parsed = Readonly<typeof BLANK> & {
+  readonly mode: StatusFields['mode'] | 'unsupported';
   readonly role: DrRole;
-  readonly state: string;
-  readonly setId: string;
-  readonly secondaryId: string;
-  readonly connectionState: string;
-  readonly primaryClusterAddr: string;
-  readonly knownPrimaryAddresses: readonly string[];
-  readonly primaries: readonly PrimaryOfSecondary[];
-  readonly knownSecondaries: readonly string[];
   readonly secondaries: readonly SecondaryRow[];
-  readonly lastWal: number | undefined;
-  /** On a secondary: the last WAL entry on its disk, applied or not. */
-  readonly lastDurableWal: number | undefined;
-  readonly announcedIndex: number | undefined;
-  readonly merkleRoot: string;
-  /** On a secondary: the Merkle root that the primary announced last. */
-  readonly primaryMerkleRoot: string;
-  readonly lagRecords: number | undefined;
-  /** Since when the primary has not responded (RFC 3339); undefined while it responds. */
-  readonly lagUnknownSince: string | undefined;
-  readonly lagSeconds: number | undefined;
-  /** How the primary acknowledges writes, and since when. Empty if it is unknown. */
-  readonly durabilityMode: string;
-  readonly lastContact: string | undefined;
-  /** The seconds since the last contact, as the server counts them. Older releases report only `lastContact`. */
-  readonly secondsSinceContact: number | undefined;
-  readonly primarySealed: boolean;
-  readonly sync: SyncProgress | undefined;
-  readonly reindex: ReindexProgress | undefined;
-  /** Keys checked so far, while the data of a file copy is not yet verified. */
-  readonly unverified: { readonly done: number; readonly total: number } | undefined;
-  readonly epoch: number | undefined;
-  readonly fenced: Fence | undefined;
-  readonly lastPromotion: Promotion | undefined;
-  readonly strandedSets: number;
-  readonly lostWrites: LostWrites | undefined;
-  readonly autoFailover: AutoFailoverStatus | undefined;
-  readonly build: string;
-  readonly primaryBuild: string;
-  readonly lastError: string;
-  /** The code with which the primary refused the link; empty if it did not. */
-  readonly linkRefusal: string;
-  readonly commands: readonly Command[];
-  /** Only on the warm standby of a Vault or OpenBao. */
-  readonly source?: SourceStatus;
+  readonly serving: Serving | undefined;
+  readonly last_promotion: Promotion | undefined;
+  readonly if_promoted: Known<PromotionOutlook> | undefined;
 };
 
-export type SyncProgress = {
-  /** The keys synchronized so far, out of those found to differ. Both are 0 while the comparison runs. */
-  readonly done: number;
-  readonly total: number;
-  readonly round: number;
-  readonly keysPerSecond: number | undefined;
-  readonly secondsLeft: number | undefined;
-  readonly bytes: number;
-  /** Only during a file copy. */
-  readonly totalBytes: number | undefined;
-};
-
-export type ReindexProgress = { readonly stage: string; readonly done: number; readonly total: number };
+export type DrStatus = Parsed & Partial<Known<Omit<StatusFields, keyof Parsed>>>;
 
 export type Seal = {
   readonly initialized: boolean;
@@ -256,151 +147,29 @@ export function parseHealth(json: Json): Health {
 }
 
 /** Parses the `dr` field of sys/replication/status. */
-export function parseDr(json: Unchecked<StatusFields>): DrStatus {
-  const mode = DR_MODES.find((known) => known === json.mode) ?? 'unsupported';
-  const progress = object(json.merkle_sync_progress);
-  const promotion: Unchecked<PromotionStatus> | undefined = object(json.last_promotion);
-  const copy: Unchecked<InitialCopyStatus> | undefined = object(json.initial_copy);
-  const facts: DrFacts = {
+export function parseDr(json: Json): DrStatus {
+  const mode = DR_MODES.find((one) => one === json['mode']) ?? 'unsupported';
+  return {
+    ...BLANK,
+    ...known<Omit<DrStatus, keyof Parsed>>(json),
     mode,
-    role: DR_ROLES.find((known) => known === json.role) ?? roleOf(mode),
-    state: text(json.state),
-    setId: text(json.cluster_id),
-    secondaryId: text(json.secondary_id),
-    connectionState: text(json.connection_state),
-    primaryClusterAddr: text(json.primary_cluster_addr),
-    knownPrimaryAddresses: list(json.known_primary_cluster_addrs).map(text),
-    primaries: list(json.primaries).map((row) => parsePrimary(object(row) ?? {})),
-    knownSecondaries: list(json.known_secondaries).map(text),
-    secondaries: list(json.secondaries).map((row) => parseSecondary(object(row) ?? {})),
-    lastWal: number(json.last_wal),
-    lastDurableWal: number(json.last_durable_wal ?? json.last_wal),
-    announcedIndex: number(json.primary_announced_index),
-    merkleRoot: text(json.merkle_root),
-    primaryMerkleRoot: text(json.primary_merkle_root),
-    lagRecords: number(json.lag_records),
-    lagUnknownSince: text(json.lag_unknown_since) || undefined,
-    lagSeconds: number(json.lag_seconds),
-    durabilityMode: text(object(json.durability_mode)?.['summary']),
-    lastContact: text(json.last_contact) || undefined,
-    secondsSinceContact: number(json.seconds_since_contact),
-    primarySealed: json.primary_sealed === true,
-    sync:
-      progress === undefined && json.sync_round === undefined
-        ? undefined
-        : {
-            done: number(progress?.['sync_progress']) ?? 0,
-            total: number(progress?.['sync_total_keys']) ?? 0,
-            round: number(json.sync_round) ?? 1,
-            keysPerSecond: number(json.sync_keys_per_second),
-            secondsLeft: number(json.sync_seconds_left),
-            bytes: number(json.sync_bytes) ?? 0,
-            totalBytes: number(json.sync_total_bytes),
-          },
-    reindex: reindexOf(json),
-    unverified: copy && { done: number(copy.verified_keys) ?? 0, total: number(copy.total_keys) ?? 0 },
-    epoch: number(object(json.epoch)?.['counter']),
-    fenced: parseFence(object(json.fenced)),
-    lastPromotion:
-      promotion === undefined
-        ? undefined
-        : {
-            time: text(promotion.time),
-            planned: promotion.planned === true,
-            forced: promotion.forced === true,
-            lastIndex: number(promotion.last_index) ?? 0,
-            // Older releases write 0 when no index was announced.
-            knownLostRecords:
-              promotion.primary_announced_index === null ? undefined : number(promotion.known_lost_records),
-            strandedRecords: number(promotion.stranded_records),
-            strandedKept: number(promotion.stranded_records_kept),
-            ...('source' in promotion && { sourceSummary: text(object(promotion.source)?.['summary']) }),
-          },
-    strandedSets: number(json.stranded_sets) ?? 0,
-    lostWrites: parseLostWrites(object(json.lost_writes)),
-    // The server that has this field also served this page, so its type holds.
-    autoFailover: json.auto_failover as AutoFailoverStatus | undefined,
-    build: text(json.build),
-    primaryBuild: text(json.primary_build),
-    lastError: text(json.last_error),
-    linkRefusal: text(json.link_refusal),
-    // Every release that sends this field sends the complete object, so the cast is safe.
-    ...('source' in json && { source: json.source as SourceStatus }),
-    commands: list(json.commands).map((row) => {
-      const entry: Unchecked<CommandStatus> = object(row) ?? {};
-      return {
-        command: text(entry.command),
-        allowed: entry.allowed === true,
-        forcible: entry.forcible === true,
-        reason: text(entry.reason),
-      };
-    }),
-  };
-  return { ...facts, ...situationOf(json) };
-}
-
-/** Parses the reindex progress from a DR or performance replication status. Undefined if no reindex is running. */
-export function reindexOf(json: Unchecked<ReindexStatus>): ReindexProgress | undefined {
-  if (json.reindex_in_progress !== true) return undefined;
-  return {
-    stage: text(json.reindex_stage),
-    done: number(json.reindex_building_progress) ?? 0,
-    total: number(json.reindex_building_total) ?? 0,
+    // Without replication the status is Vault's, and has no role.
+    role: DR_ROLES.find((one) => one === (json['role'] ?? mode)) ?? 'disabled',
+    secondaries: list(json['secondaries']).flatMap((row) => known<SecondaryLink>(row) ?? []),
+    serving: known<ServingStatus>(json['serving']),
+    last_promotion: known<PromotionStatus>(json['last_promotion']),
+    if_promoted: known<PromotionOutlook>(json['if_promoted']),
   };
 }
 
-function parseLostWrites(lost: Unchecked<LostWrites> | undefined): LostWrites | undefined {
-  if (lost === undefined) return undefined;
-  const state = lost.state === 'stranded' ? 'stranded' : 'unknown';
-  return { state, records: number(lost.records) ?? 0, summary: text(lost.summary) };
+export function isConnected({ connection_status }: Pick<LinkStatus, 'connection_status'>): boolean {
+  return connection_status === 'connected';
 }
 
-function parseFence(fence: Unchecked<FencedStatus> | undefined): Fence | undefined {
-  if (fence === undefined) return undefined;
-  const epoch: Unchecked<EpochStatus> | undefined = object(fence.epoch);
-  return {
-    reason: text(fence.reason),
-    isCopy: fence.copy === true,
-    time: text(fence.time),
-    epoch: number(epoch?.counter),
-  };
-}
-
-/** Derives the role from the mode, for servers that report none. */
-function roleOf(mode: DrMode): DrRole {
-  return mode === 'unsupported' ? 'disabled' : mode;
-}
-
-function parseSecondary(row: Unchecked<SecondaryLink>): SecondaryRow {
-  return {
-    id: text(row.node_id),
-    isUnverified: object(row.initial_copy) !== undefined,
-    apiAddress: text(row.api_address),
-    clusterAddress: text(row.cluster_address),
-    connected: row.connection_status === 'connected',
-    lastHeartbeat: text(row.last_heartbeat) || undefined,
-    state: text(row.state),
-    durableIndex: number(row.durable_index),
-    appliedIndex: number(row.applied_index),
-    lagRecords: number(row.lag_records),
-    lagUnknownSince: text(row.lag_unknown_since) || undefined,
-    merkleRoot: text(row.merkle_root),
-    merkleRootIndex: number(row.merkle_root_index),
-    silentSeconds: number(row.silent_seconds) ?? 0,
-    roundTripMs: number(row.last_heartbeat_duration_ms) ?? 0,
-    clockSkewMs: number(row.clock_skew_ms) ?? 0,
-    strandedRecords: number(row.stranded_records) ?? 0,
-    version: text(row.build ?? row.version),
-  };
-}
-
-function parsePrimary(row: Unchecked<LinkStatus>): PrimaryOfSecondary {
-  return {
-    apiAddress: text(row.api_address),
-    clusterAddress: text(row.cluster_address),
-    connected: row.connection_status === 'connected',
-    lastHeartbeat: text(row.last_heartbeat) || undefined,
-    roundTripMs: number(row.last_heartbeat_duration_ms) ?? 0,
-    clockSkewMs: number(row.clock_skew_ms) ?? 0,
-  };
+/** Returns an object without its null fields. The server that sent it also served this page, so the cast is safe. */
+function known<T>(value: unknown): Known<T> | undefined {
+  const fields = object(value);
+  return (
+    fields && (Object.fromEntries(Object.entries(fields).filter(([, field]) => field !== null)) as Known<T>)
+  );
 }

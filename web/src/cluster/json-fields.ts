@@ -20,6 +20,3 @@ export function list(value: unknown): readonly unknown[] {
 export function object(value: unknown): Json | undefined {
   return isObject(value) ? { ...value } : undefined;
 }
-
-/** An object with the field names of `T`, whose values are not checked yet. */
-export type Unchecked<T> = { readonly [field in keyof T]?: unknown };

@@ -44,12 +44,12 @@ function lagNow(dr: DrStatus | undefined): readonly (readonly [string, Omit<LagS
   if (dr === undefined) return [];
   if (dr.mode === 'secondary') {
     // The primary's writes since the last contact are unknown: the server reports the last count.
-    const records = dr.connectionState === 'ready' ? dr.lagRecords : undefined;
-    return [[OWN_LAG, { records, seconds: dr.lagSeconds }]];
+    const records = dr.connection_state === 'ready' ? dr.lag_records : undefined;
+    return [[OWN_LAG, { records, seconds: dr.lag_seconds }]];
   }
-  return dr.secondaries.map(({ id, lagRecords, lagUnknownSince, silentSeconds }) => [
-    id,
-    { records: lagUnknownSince === undefined ? lagRecords : undefined, seconds: silentSeconds },
+  return dr.secondaries.map(({ node_id, lag_records, lag_unknown_since, silent_seconds }) => [
+    node_id,
+    { records: lag_unknown_since === undefined ? lag_records : undefined, seconds: silent_seconds },
   ]);
 }
 

@@ -52,7 +52,7 @@ export function usePeerProbe(always = false): WhoServes | undefined {
       setAnswers(undefined);
     };
   }, [isPaused, worker, urls]);
-  return answers && whoServes(peers.map((peer, at) => sightingOf(peer, answers[at], dr?.setId)));
+  return answers && whoServes(peers.map((peer, at) => sightingOf(peer, answers[at], dr?.cluster_id)));
 }
 
 /** The peers as the server last reported them. */

@@ -1,8 +1,7 @@
 /** Display names of clusters: the configured name, or else the address. Pure. */
 import { authorityOf } from '@holdfast/api/doctor/report';
 import type { Cluster } from '@holdfast/api/failover';
-import type { DrStatus, Seal } from './facts.ts';
-import type { Serving } from './situation.ts';
+import type { DrStatus, Seal, Serving } from './facts.ts';
 
 /** The name that the server generates without a `cluster_name`. It does not help users to identify the cluster. */
 const GENERATED = /^(?:vault-cluster-[0-9a-f]{8})?$/;
@@ -43,15 +42,15 @@ function isTypable(name: string): boolean {
  */
 export function servingLabel(serving: Serving | undefined, role: string): string {
   if (serving === undefined) return role;
-  if (!GENERATED.test(serving.name)) return serving.name;
-  const address = serving.apiAddress || serving.clusterAddress;
+  if (!GENERATED.test(serving.cluster_name)) return serving.cluster_name;
+  const address = serving.api_address || serving.cluster_address;
   if (address !== '') return `${role} ${authorityOf(address)}`;
   return role;
 }
 
 /** Like `servingLabel`, but without the address, for text that has already given it. */
 export function shortLabel(serving: Serving | undefined, role: string): string {
-  return serving === undefined || GENERATED.test(serving.name) ? role : serving.name;
+  return serving === undefined || GENERATED.test(serving.cluster_name) ? role : serving.cluster_name;
 }
 
 /** Formats a label for the start of a sentence. A configured name keeps its case. */
@@ -74,12 +73,15 @@ export function otherClusters(dr: DrStatus | undefined): readonly OtherCluster[]
   if (dr === undefined) return [];
   if (dr.mode === 'primary' && dr.role !== 'fenced') {
     return dr.secondaries
-      .filter((row) => row.apiAddress !== '')
-      .map((row) => ({ label: row.id, apiAddress: row.apiAddress }));
+      .filter((row) => row.api_address !== '')
+      .map((row) => ({ label: row.node_id, apiAddress: row.api_address }));
   }
   const { serving } = dr;
-  if (serving === undefined || serving.isThis || serving.apiAddress === '') return [];
+  if (serving === undefined || serving.this_cluster || serving.api_address === '') return [];
   return [
-    { label: GENERATED.test(serving.name) ? 'the primary' : serving.name, apiAddress: serving.apiAddress },
+    {
+      label: GENERATED.test(serving.cluster_name) ? 'the primary' : serving.cluster_name,
+      apiAddress: serving.api_address,
+    },
   ];
 }

@@ -79,12 +79,3 @@ test('a cluster is called by the name that a person chose, or else by its addres
   }
   assert.equal(named('Zürich ').word, 'b:8200', 'a name that is hard to type is not asked for');
 });
-
-test('a promotion before which no index was announced has lost an unknown number', () => {
-  const lost = (announced: number | null): number | undefined =>
-    parseDr({
-      mode: 'primary',
-      last_promotion: { time: HEARD, known_lost_records: 0, primary_announced_index: announced },
-    }).lastPromotion?.knownLostRecords;
-  assert.deepEqual([lost(null), lost(7)], [undefined, 0]);
-});

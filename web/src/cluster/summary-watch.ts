@@ -30,8 +30,8 @@ export default function SummaryWatch({ seen }: { readonly seen: WhoServes | unde
   const situation = JSON.stringify([
     useStore(recoveryChangesStore),
     dr?.role,
-    dr?.connectionState === 'ready',
-    dr?.lostWrites,
+    dr?.connection_state === 'ready',
+    dr?.lost_writes,
     dr?.protection?.connected,
     dr?.protection?.protected,
     seen?.clusters.map(({ serves, state }) => serves || state === 'left'),

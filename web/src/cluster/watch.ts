@@ -268,7 +268,7 @@ function roleChanged(before: Cluster, next: Cluster): boolean {
   // A promotion may invalidate the token with which the status was read.
   if (before.screen === 'dr-secondary' && next.locked?.role === 'primary') return true;
   if (before.dr === undefined || next.dr === undefined) return false;
-  return before.dr.mode !== next.dr.mode || before.dr.setId !== next.dr.setId;
+  return before.dr.mode !== next.dr.mode || before.dr.cluster_id !== next.dr.cluster_id;
 }
 
 /** After login and logout the screen follows without waiting for the next round. */

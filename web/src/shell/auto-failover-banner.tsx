@@ -14,9 +14,10 @@ export default function AutoFailoverBanner() {
   const { dr } = useCluster();
   const [path] = useLocation();
   const [dismissed, setDismissed] = useState(() => localStorage.getItem(DISMISSED));
-  const last = dr?.autoFailover?.last_failover;
-  const failover = `${dr?.setId} ${last?.epoch}`;
-  if (!last || last.epoch < (dr?.epoch ?? 0) || dismissed === failover || path === '/dr/reports') return null;
+  const last = dr?.auto_failover?.last_failover;
+  const failover = `${dr?.cluster_id} ${last?.epoch}`;
+  if (!last || last.epoch < (dr?.epoch?.counter ?? 0) || dismissed === failover || path === '/dr/reports')
+    return null;
   const dismiss = (): void => {
     localStorage.setItem(DISMISSED, failover);
     setDismissed(failover);

@@ -204,7 +204,7 @@ function Banners() {
       )}
       <Suspense>
         {!isSummaryShown && performance?.mode === 'secondary' && <PerformanceBanner />}
-        {!isSummaryShown && isOperator && dr?.autoFailover?.last_failover && <AutoFailoverBanner />}
+        {!isSummaryShown && isOperator && dr?.auto_failover?.last_failover && <AutoFailoverBanner />}
       </Suspense>
       {isReturned && (
         <Notice tone="info" live title="Your text from before the session expired was restored." />
@@ -228,8 +228,8 @@ function OperationInProgress() {
   // cannot, and find that it serves.
   const isLinked =
     dr?.role === 'primary'
-      ? dr.protection?.connected === dr.protection?.known && dr.lostWrites?.state !== 'unknown'
-      : dr?.connectionState === 'ready' && !dr.serving?.isSilent;
+      ? dr.protection?.connected === dr.protection?.known && dr.lost_writes?.state !== 'unknown'
+      : dr?.connection_state === 'ready' && !dr.serving?.silent;
   const who = usePeerProbe(watches && !isLinked);
   return (
     <div className="under-way">

@@ -196,7 +196,7 @@ function Steps(props: StepsProps) {
   const admission = typed.token === '' && isBatchToken(token) ? { ...typed, token } : typed;
   const isFailover = plan.verb === 'failover';
   const isWarmStandby = useCluster().dr?.source !== undefined;
-  const { autoFailover } = useCluster().dr ?? {};
+  const { auto_failover: autoFailover } = useCluster().dr ?? {};
   const own = usePeerProbe(plan.verb !== 'switchover');
   const seen =
     who.data && who.error === undefined

@@ -39,7 +39,7 @@ export function SafetyCard() {
   );
   const { write_lease: lease, durability, safety_suspended: suspended, promotion_wait_ms: waitMs } = data;
   const findings = [
-    ...(lease ? [leaseFinding(lease, dr?.autoFailover?.mode === 'on')] : []),
+    ...(lease ? [leaseFinding(lease, dr?.auto_failover?.mode === 'on')] : []),
     ...(durability ? [durabilityFinding(durability)] : []),
     ...(waitMs ? [promotionWaitFinding(waitMs)] : []),
   ];

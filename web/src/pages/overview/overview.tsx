@@ -89,9 +89,9 @@ function ClusterOverview({ children }: { readonly children?: ReactNode }) {
                   { term: 'State', value: stateLabel(dr.state).text },
                   {
                     term: 'DR secondaries',
-                    value: `${dr.protection?.connected ?? 0} of ${dr.knownSecondaries.length} connected`,
+                    value: `${dr.protection?.connected ?? 0} of ${dr.known_secondaries.length} connected`,
                   },
-                  { term: 'Last WAL entry', value: numberText(dr.lastWal) },
+                  { term: 'Last WAL entry', value: numberText(dr.last_wal) },
                   { term: 'Maximum lag', value: furthestBehindText(dr) },
                 ]}
               />

@@ -1,5 +1,5 @@
 /** The lag of this cluster's secondaries. Pure. */
-import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
+import { type DrStatus, isConnected, type SecondaryRow } from '../../cluster/facts.ts';
 import { countedText } from '../../components/time.ts';
 
 /**
@@ -7,12 +7,12 @@ import { countedText } from '../../components/time.ts';
  * while it does not respond.
  */
 function lagOf(row: SecondaryRow): number | undefined {
-  return row.state === 'compare' || row.lagUnknownSince !== undefined ? undefined : row.lagRecords;
+  return row.state === 'compare' || row.lag_unknown_since !== undefined ? undefined : row.lag_records;
 }
 
 /** Describes the largest lag of the connected secondaries. The lag of the others is shown beside each of them. */
 export function furthestBehindText(dr: DrStatus): string {
-  const lags = dr.secondaries.filter((row) => row.connected).map(lagOf);
+  const lags = dr.secondaries.filter(isConnected).map(lagOf);
   if (lags.length === 0) return 'No secondary is connected';
   const known = lags.filter((lag) => lag !== undefined);
   return known.length < lags.length

@@ -12,7 +12,6 @@ import {
   RETAINED_TEXT,
 } from '@holdfast/api/performance-status';
 import { Link } from 'wouter';
-import { reindexOf } from '../../cluster/facts.ts';
 import { connectionLabel, stateLabel } from '../../cluster/labels.ts';
 import type { EnabledPerformance } from '../../cluster/performance.ts';
 import { Ago } from '../../components/ago.tsx';
@@ -104,7 +103,7 @@ function Member({ status }: { readonly status: PerformancePrimaryStatus | Perfor
             can be added when it has finished.
           </Notice>
         )}
-        <Reindexing progress={reindexOf(status)} />
+        <Reindexing status={status} />
         <Figures
           figures={[
             { term: 'State', value: <Tag tone={state.tone}>{state.text}</Tag>, help: state.help },

@@ -22,7 +22,7 @@ export default function AddSecondary() {
         added === undefined ? (
           <AddSteps
             current={2}
-            content={{ 2: <TokenForm taken={dr.knownSecondaries} onAdded={setAdded} /> }}
+            content={{ 2: <TokenForm taken={dr.known_secondaries} onAdded={setAdded} /> }}
           />
         ) : (
           <NewToken type="dr" added={added} />

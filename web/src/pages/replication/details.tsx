@@ -18,7 +18,7 @@ export default function Details() {
             <p>
               This may take some time. The current data is kept until the new data is fetched and verified.
             </p>
-            {dr.lastError !== '' && (
+            {dr.last_error !== '' && (
               <Notice
                 tone="danger"
                 live
@@ -26,15 +26,15 @@ export default function Details() {
                 runbook="the-dr-secondary-is-behind-or-not-ready"
               >
                 <p>It keeps retrying. To keep this cluster as it is, disable replication under Manage.</p>
-                <p className="api-text">{dr.lastError}</p>
+                <p className="api-text">{dr.last_error}</p>
               </Notice>
             )}
             <SyncAndReindexProgress dr={dr} />
             <StatusRows
               dr={dr}
               more={[
-                { term: 'Primary cluster address', value: dr.primaryClusterAddr },
-                { term: 'Connection', value: connectionLabel(dr.connectionState).text },
+                { term: 'Primary cluster address', value: dr.primary_cluster_addr },
+                { term: 'Connection', value: connectionLabel(dr.connection_state).text },
               ]}
             />
           </Card>

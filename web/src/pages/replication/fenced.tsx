@@ -51,7 +51,7 @@ function Manage({ dr }: Props) {
   return (
     <Card title="Role of this cluster">
       <p className="help">
-        {dr.fenced?.isCopy
+        {dr.fenced?.copy
           ? 'To rehearse on this copy, disable replication. Demote it only to make it a DR secondary of the original.'
           : 'Rejoin does all of this in one step. To rejoin manually, demote this cluster, add a secondary on the primary, and enter its activation token here under Update Primary.'}
       </p>
@@ -66,8 +66,8 @@ function Manage({ dr }: Props) {
 function LostWrites({ dr }: Props) {
   const here = useThisCluster().label;
   const there = shortLabel(dr.serving, 'the primary');
-  const address = dr.serving?.apiAddress ?? '';
-  if (dr.fenced?.isCopy)
+  const address = dr.serving?.api_address ?? '';
+  if (dr.fenced?.copy)
     return (
       <Card title="No writes are lost">
         <p>
@@ -97,7 +97,7 @@ function LostWrites({ dr }: Props) {
 
 function Details({ dr }: Props) {
   const { fenced } = dr;
-  const epoch = fenced?.epoch === undefined || fenced.isCopy ? '' : ` (epoch ${fenced.epoch})`;
+  const epoch = fenced?.epoch && !fenced.copy ? ` (epoch ${fenced.epoch.counter})` : '';
   const value = fenced && `At ${clockText(fenced.time)}. Reason: ${fenced.reason}${epoch}.`;
   return (
     <Deployment>

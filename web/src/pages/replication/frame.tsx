@@ -44,7 +44,7 @@ function drTitle({ screen, dr }: Cluster): string {
   if (dr?.source) return `Warm standby of ${dr.source.cluster_name || dr.source.addresses[0]}`;
   if (screen === 'dr-secondary') return 'Disaster Recovery Secondary is enabled';
   if (screen !== 'fenced') return 'Disaster Recovery';
-  return dr?.fenced?.isCopy === true
+  return dr?.fenced?.copy === true
     ? 'This cluster is a copy of a running primary'
     : 'This cluster was replaced as primary';
 }
@@ -53,7 +53,7 @@ function RoleTags({ type }: { readonly type: ReplicationType }) {
   const { dr, performance, screen } = useCluster();
   const [mode, setId] =
     type === 'dr'
-      ? [dr?.mode, dr?.setId]
+      ? [dr?.mode, dr?.cluster_id]
       : [performance?.mode, performance?.mode !== 'disabled' && performance?.cluster_id];
   if (mode === undefined || mode === 'disabled' || mode === 'unsupported') return null;
   return (

@@ -21,7 +21,7 @@ test('nothing is said to be lost or saved before the old primary is back, and th
       'The former primary is back. It had 2 writes that this cluster lacked, since dropped.',
     ],
   ] as const) {
-    const { lastPromotion } = parseDr({ mode: 'primary', last_promotion: told });
+    const { last_promotion: lastPromotion } = parseDr({ mode: 'primary', last_promotion: told });
     assert.equal(lastPromotion && costText(lastPromotion), text);
   }
 });

@@ -56,7 +56,7 @@ export function disablingTexts(dr: DrStatus, here: string): DisablingTexts {
   if (dr.role === 'fenced') {
     const there = shortLabel(dr.serving, 'the new primary');
     return {
-      text: dr.fenced?.isCopy
+      text: dr.fenced?.copy
         ? `Detaches this copy for a rehearsal. It serves clients, and leaves ${there} alone.`
         : `Makes this cluster serve clients again, alongside ${there}. Both start with the same secrets and then diverge (split brain).`,
       warning: `${atStart(servingLabel(dr.serving, 'the new primary'))} is the active primary of this replication set.`,
@@ -68,7 +68,7 @@ export function disablingTexts(dr: DrStatus, here: string): DisablingTexts {
       agree: `Run ${here} alongside ${there}, with different data`,
     };
   }
-  const { knownSecondaries } = dr;
+  const { known_secondaries: knownSecondaries } = dr;
   const names =
     knownSecondaries.length > 4
       ? countedText(knownSecondaries.length, 'secondary', 'secondaries')

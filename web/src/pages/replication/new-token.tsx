@@ -3,6 +3,7 @@ import type { ShownFilter } from '@holdfast/api/paths-filter';
 import type { ReactNode } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
 import { rowAgreement } from '../../cluster/agreement.ts';
+import { isConnected } from '../../cluster/facts.ts';
 import type { StateLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
@@ -132,13 +133,13 @@ function joiningOf(cluster: Cluster, type: ReplicationType, id: string): Joining
 
 function linkOf({ dr, performance }: Cluster, type: ReplicationType, id: string) {
   if (type === 'dr') {
-    const row = dr?.secondaries.find((other) => other.id === id);
-    if (dr === undefined || row === undefined || (!row.connected && !row.lastHeartbeat)) return undefined;
+    const row = dr?.secondaries.find((other) => other.node_id === id);
+    if (dr === undefined || row === undefined || (!isConnected(row) && !row.last_heartbeat)) return undefined;
     // Count both matching Merkle roots (`success`) and writes in flight (`info`) as in sync. Under write load the two roots
     // seldom belong to the same WAL entry.
     const { tone } = rowAgreement(dr, row);
-    const inSync = row.state === 'stream' && !row.isUnverified && (tone === 'success' || tone === 'info');
-    return { connected: row.connected, apiAddress: row.apiAddress, inSync };
+    const inSync = row.state === 'stream' && !row.initial_copy && (tone === 'success' || tone === 'info');
+    return { connected: isConnected(row), apiAddress: row.api_address, inSync };
   }
   if (performance?.mode !== 'primary') return undefined;
   const row = performance.secondaries.find((other) => other.node_id === id);

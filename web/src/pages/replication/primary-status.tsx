@@ -2,7 +2,7 @@
 
 import { UNVERIFIED } from '@holdfast/api/dr-status';
 import { rowAgreement } from '../../cluster/agreement.ts';
-import type { DrStatus, SecondaryRow } from '../../cluster/facts.ts';
+import { type DrStatus, isConnected, type SecondaryRow } from '../../cluster/facts.ts';
 import { stateLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
@@ -22,7 +22,7 @@ import { StatusRows, SyncAndReindexProgress } from './status-rows.tsx';
 export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
   const { lag } = useCluster();
   const state = stateLabel(dr.state);
-  const connected = dr.secondaries.filter((row) => row.connected).length;
+  const connected = dr.secondaries.filter(isConnected).length;
   return (
     <>
       <Deployment />
@@ -34,19 +34,19 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
             { term: 'State', value: <Tag tone={state.tone}>{state.text}</Tag>, help: state.help },
             {
               term: 'Last WAL entry',
-              value: numberText(dr.lastWal),
+              value: numberText(dr.last_wal),
               help: 'Index of the last write on this cluster.',
             },
             {
               term: 'Known secondaries',
-              value: numberText(dr.knownSecondaries.length),
+              value: numberText(dr.known_secondaries.length),
               help: `${connected} connected`,
             },
           ]}
         />
       </Card>
       <Card
-        title={countedText(dr.knownSecondaries.length, 'Known secondary', 'Known secondaries')}
+        title={countedText(dr.known_secondaries.length, 'Known secondary', 'Known secondaries')}
         actions={
           <ButtonLink to="/replication/dr/secondaries/add" needs={addSecondaryArea('dr')}>
             Add secondary
@@ -56,7 +56,10 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
         <SecondariesTable dr={dr} />
         {dr.secondaries.length > 0 && (
           <LagCharts
-            charts={dr.secondaries.map(({ id }) => ({ title: `Lag of ${id}`, samples: lag.get(id) ?? [] }))}
+            charts={dr.secondaries.map(({ node_id: id }) => ({
+              title: `Lag of ${id}`,
+              samples: lag.get(id) ?? [],
+            }))}
           />
         )}
       </Card>
@@ -66,7 +69,7 @@ export function PrimaryStatus({ dr }: { readonly dr: DrStatus }) {
           more={[
             {
               term: 'Primary cluster address',
-              value: dr.primaryClusterAddr === '' ? 'As configured' : dr.primaryClusterAddr,
+              value: dr.primary_cluster_addr === '' ? 'As configured' : dr.primary_cluster_addr,
               help: 'Secondaries connect to this address. The default is cluster_addr from the server configuration.',
             },
           ]}
@@ -98,36 +101,36 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
         <tr key={id}>
           <td>
             <strong className="wide-name">{id}</strong>
-            <span className="help block">{row?.version}</span>
+            <span className="help block">{row?.build}</span>
           </td>
           <td>
-            <LinkTag connected={row?.connected} />
+            <LinkTag connected={row && isConnected(row)} />
           </td>
-          <td>{row === undefined || row.lagUnknownSince ? '–' : (PHASE.get(row.state) ?? row.state)}</td>
+          <td>{row === undefined || row.lag_unknown_since ? '–' : (PHASE.get(row.state) ?? row.state)}</td>
           <td>
             {row === undefined ? 'unknown' : behindText(row, now)}
-            {row?.lagUnknownSince !== undefined && (row.lagRecords ?? 0) > 0 && (
+            {row?.lag_unknown_since !== undefined && (row.lag_records ?? 0) > 0 && (
               <span className="help block">
-                {countedText(row.lagRecords ?? 0, 'WAL entry', 'WAL entries')} unconfirmed
+                {countedText(row.lag_records ?? 0, 'WAL entry', 'WAL entries')} unconfirmed
               </span>
             )}
-            {row !== undefined && row.strandedRecords > 0 && (
+            {row?.stranded_records !== undefined && row.stranded_records > 0 && (
               <span className="help block">
-                {countedText(row.strandedRecords, 'stranded WAL entry is', 'stranded WAL entries are')} kept
+                {countedText(row.stranded_records, 'stranded WAL entry is', 'stranded WAL entries are')} kept
                 there
               </span>
             )}
           </td>
           <td>
             {row === undefined ? '–' : <Agreement dr={dr} row={row} />}
-            {row?.isUnverified && <span className="help block">{UNVERIFIED}</span>}
+            {row?.initial_copy && <span className="help block">{UNVERIFIED}</span>}
           </td>
-          <td>{row?.lastHeartbeat === undefined ? '–' : agoText(row.lastHeartbeat, now)}</td>
+          <td>{row?.last_heartbeat === undefined ? '–' : agoText(row.last_heartbeat, now)}</td>
           <td>
-            {row === undefined || row.apiAddress === '' ? (
+            {row === undefined || row.api_address === '' ? (
               'URL unavailable'
             ) : (
-              <UiLink address={row.apiAddress} />
+              <UiLink address={row.api_address} />
             )}
           </td>
         </tr>
@@ -137,7 +140,8 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
 }
 
 function behindText(row: SecondaryRow, now: number): string {
-  const { lagRecords, lagUnknownSince, appliedIndex = 0, durableIndex = appliedIndex } = row;
+  const { lag_records: lagRecords, lag_unknown_since: lagUnknownSince } = row;
+  const { applied_index: appliedIndex = 0, durable_index: durableIndex = appliedIndex } = row;
   if (lagUnknownSince !== undefined) return `unknown since ${clockText(lagUnknownSince, now)}`;
   if (lagRecords === undefined) return '–';
   const stored =

@@ -209,7 +209,7 @@ function OneSet({
 function strandedPageOf({ dr, performance }: Cluster, type: ReplicationType, id: string) {
   if (type === 'dr')
     return {
-      address: dr?.secondaries.find((row) => row.id === id)?.apiAddress,
+      address: dr?.secondaries.find((row) => row.node_id === id)?.api_address,
       page: 'dr-secondary/stranded',
     };
   const secondaries = performance?.mode === 'primary' ? performance.secondaries : [];

@@ -23,14 +23,14 @@ export default function Recovery() {
           // The lists are read anew when a former primary rejoins, or a set is dropped.
           <Fragment
             key={[
-              dr.lostWrites?.state,
-              dr.lostWrites?.records,
-              dr.strandedSets,
+              dr.lost_writes?.state,
+              dr.lost_writes?.records,
+              dr.stranded_sets,
               dr.protection?.connected,
             ].join()}
           >
             {shows('put-back') && <PutBack type="dr" />}
-            {shows('stranded') && (dr.strandedSets > 0 || dr.mode === 'disabled' || !shows('put-back')) && (
+            {shows('stranded') && (dr.stranded_sets > 0 || dr.mode === 'disabled' || !shows('put-back')) && (
               <OwnSets type="dr" />
             )}
             {shows('grace') && <GraceCard />}

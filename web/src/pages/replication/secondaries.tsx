@@ -1,6 +1,7 @@
 /** The secondaries of this primary: see, add, revoke. */
 
 import { useCapabilities } from '../../api/use-capabilities.ts';
+import { isConnected } from '../../cluster/facts.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Table } from '../../components/page.tsx';
@@ -43,9 +44,9 @@ export default function Secondaries() {
                       <strong className="wide-name">{id}</strong>
                     </td>
                     <td>
-                      <LinkTag connected={row?.connected} />
+                      <LinkTag connected={row && isConnected(row)} />
                     </td>
-                    <td>{row?.clusterAddress || '–'}</td>
+                    <td>{row?.cluster_address || '–'}</td>
                     <td>
                       <RevokeButton type="dr" id={id} why={whyNotRevoke} />
                     </td>

@@ -2,7 +2,7 @@
 
 import { Link } from 'wouter';
 import { secondaryAgreement } from '../../cluster/agreement.ts';
-import type { DrStatus } from '../../cluster/facts.ts';
+import { type DrStatus, isConnected } from '../../cluster/facts.ts';
 import { connectionLabel, type StateLabel, stateLabel } from '../../cluster/labels.ts';
 import { OWN_LAG } from '../../cluster/lag.ts';
 import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
@@ -31,14 +31,14 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
   const now = useNow();
   const ownLag = lag.get(OWN_LAG);
   // The connection looks open but no heartbeats arrive, as happens for a while after the primary's host has died.
-  const hangs = dr.connectionState === 'ready' && dr.lagUnknownSince !== undefined;
+  const hangs = dr.connection_state === 'ready' && dr.lag_unknown_since !== undefined;
   const state = hangs ? SILENT : stateLabel(dr.state);
-  const connection = hangs ? SILENT : connectionLabel(dr.connectionState);
+  const connection = hangs ? SILENT : connectionLabel(dr.connection_state);
   const hasNoPrimary = dr.role === 'idle' || dr.role === 'replaced';
-  const since = useUnknownSince() ?? (dr.lagUnknownSince && clockText(dr.lagUnknownSince, now));
+  const since = useUnknownSince() ?? (dr.lag_unknown_since && clockText(dr.lag_unknown_since, now));
   return (
     <>
-      {dr.strandedSets > 0 && (
+      {dr.stranded_sets > 0 && (
         <Notice tone="warning" title="This cluster has stranded writes that the primary lacks.">
           <p>
             It accepted them before it became a secondary.{' '}
@@ -66,19 +66,21 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
               : [
                   {
                     term: 'Possible data loss (RPO)',
-                    value: since || dr.lagSeconds === undefined ? 'unknown' : durationText(dr.lagSeconds),
+                    value: since || dr.lag_seconds === undefined ? 'unknown' : durationText(dr.lag_seconds),
                     help: since
                       ? `Unknown since ${since}. Later writes may be missing.`
                       : 'A failover now could lose the writes of this period.',
                   },
                   {
                     term: 'Last heartbeat',
-                    value: dr.lastContact === undefined ? '–' : agoText(dr.lastContact, now),
+                    value: dr.last_contact === undefined ? '–' : agoText(dr.last_contact, now),
                   },
                 ]),
           ]}
         />
-        {dr.lastError !== '' && <Rows rows={[{ term: 'Last error', value: <samp>{dr.lastError}</samp> }]} />}
+        {dr.last_error !== '' && (
+          <Rows rows={[{ term: 'Last error', value: <samp>{dr.last_error}</samp> }]} />
+        )}
         {ownLag !== undefined && !hasNoPrimary && (
           <LagCharts charts={[{ title: 'Last five minutes', samples: ownLag, omitsLatest: true }]} />
         )}
@@ -88,7 +90,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
         <StatusRows
           dr={dr}
           isCompared={!hasNoPrimary}
-          more={[{ term: 'Secondary ID', value: dr.secondaryId }]}
+          more={[{ term: 'Secondary ID', value: dr.secondary_id }]}
         />
       </Card>
     </>
@@ -96,7 +98,7 @@ export function SecondaryStatus({ dr }: { readonly dr: DrStatus }) {
 }
 
 function PrimaryCards({ dr }: { readonly dr: DrStatus }) {
-  const asOf = dr.lagUnknownSince === undefined ? '' : `, as of ${clockText(dr.lagUnknownSince)}`;
+  const asOf = dr.lag_unknown_since === undefined ? '' : `, as of ${clockText(dr.lag_unknown_since)}`;
   return (
     <>
       <Card title={`Compared with the primary${asOf}`}>
@@ -118,40 +120,46 @@ function comparedRows(dr: DrStatus): readonly Row[] {
   const root = (text: string) => (text === '' ? 'unknown' : <code>{text}</code>);
   return [
     { term: 'Checksums', value: <Tag tone={agreement.tone}>{agreement.text}</Tag> },
-    { term: 'Merkle root', value: root(dr.merkleRoot), help: 'A checksum of all stored data.' },
-    dr.primaryMerkleRoot !== dr.merkleRoot && {
+    { term: 'Merkle root', value: root(dr.merkle_root), help: 'A checksum of all stored data.' },
+    dr.primary_merkle_root !== dr.merkle_root && {
       term: 'Merkle root of the primary',
-      value: root(dr.primaryMerkleRoot),
+      value: root(dr.primary_merkle_root),
     },
-    { term: 'Last WAL entry', value: numberText(dr.lastWal) },
-    dr.lastDurableWal !== dr.lastWal && {
+    { term: 'Last WAL entry', value: numberText(dr.last_wal) },
+    dr.last_durable_wal !== dr.last_wal && {
       term: 'Last durable WAL entry',
-      value: numberText(dr.lastDurableWal),
+      value: numberText(dr.last_durable_wal),
       help: 'On disk here, and safe in a failover. A backlog is stored first and applied afterwards.',
     },
-    dr.announcedIndex !== dr.lastWal && {
+    dr.primary_announced_index !== dr.last_wal && {
       term: 'Last WAL entry of the primary',
-      value: numberText(dr.announcedIndex) || 'unknown',
+      value: numberText(dr.primary_announced_index) || 'unknown',
     },
   ].filter((row) => row !== false);
 }
 
 function primaryRows(dr: DrStatus): readonly Row[] {
   const primary = dr.primaries[0];
-  const others = dr.knownPrimaryAddresses.filter((address) => address !== dr.primaryClusterAddr);
-  const api = primary?.apiAddress ?? '';
+  const others = dr.known_primary_cluster_addrs.filter((address) => address !== dr.primary_cluster_addr);
+  const api = primary?.api_address ?? '';
   return [
-    { term: 'Primary cluster address', value: dr.primaryClusterAddr },
+    { term: 'Primary cluster address', value: dr.primary_cluster_addr },
     ...(others.length > 0 ? [{ term: 'Other known addresses', value: others.join(', ') }] : []),
     { term: 'View primary cluster', value: api === '' ? 'URL unavailable' : <UiLink address={api} /> },
     {
       term: 'Build',
       value:
-        dr.primaryBuild !== '' && dr.primaryBuild === dr.build ? 'Same as this cluster' : dr.primaryBuild,
+        dr.primary_build !== '' && dr.primary_build === dr.build ? 'Same as this cluster' : dr.primary_build,
     },
-    { term: 'Round trip', value: primary?.connected ? `${primary.roundTripMs} ms` : 'unknown' },
-    { term: 'Clock skew', value: primary?.connected ? `${primary.clockSkewMs} ms` : 'unknown' },
-    ...(dr.primarySealed
+    {
+      term: 'Round trip',
+      value: primary && isConnected(primary) ? `${primary.last_heartbeat_duration_ms} ms` : 'unknown',
+    },
+    {
+      term: 'Clock skew',
+      value: primary && isConnected(primary) ? `${primary.clock_skew_ms} ms` : 'unknown',
+    },
+    ...(dr.primary_sealed
       ? [{ term: 'Primary', value: 'It was demoted or sealed. This is its last write.' }]
       : []),
   ];

@@ -107,7 +107,7 @@ function PutBackLink({ type }: { readonly type: ReplicationType }) {
   const words = 'put back on the primary those that you still need';
   const isPerformanceSecondary = type === 'performance' && performance?.mode === 'secondary';
   if (screen === 'app' && !isPerformanceSecondary) return 'put back above those that you still need';
-  const primary = isPerformanceSecondary ? performance.primaries[0]?.api_address : dr?.serving?.apiAddress;
+  const primary = isPerformanceSecondary ? performance.primaries[0]?.api_address : dr?.serving?.api_address;
   return primary ? (
     <UiLink address={primary} page={`replication/${type}/recovery`}>
       {words}

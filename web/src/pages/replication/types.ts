@@ -44,7 +44,7 @@ export const TYPES: Readonly<Record<ReplicationType, Description>> = {
       text: 'Protects against the loss of a whole cluster. Secondaries serve no clients until they are promoted.',
     },
     hasJoined: ({ dr: status }) =>
-      status?.mode === 'secondary' && (status.state === 'stream-wals' || status.lastError !== ''),
+      status?.mode === 'secondary' && (status.state === 'stream-wals' || status.last_error !== ''),
     enablePrimary: dr.sysReplicationDrPrimaryEnable,
     enableSecondary: dr.sysReplicationDrSecondaryEnable,
     generatePublicKey: dr.sysReplicationDrSecondaryGeneratePublicKey,

@@ -32,13 +32,13 @@ export default function Promote() {
   const plan = useTypedRead<Plan>(
     sysReplicationDrFailover,
     {},
-    { token: null, everyMs: 3_000, when: dr?.autoFailover !== undefined },
+    { token: null, everyMs: 3_000, when: dr?.auto_failover !== undefined },
   );
   const lacksWitness = plan.data?.needs.includes('without_witness') === true;
   const withoutWitness = lacksWitness && typed.value.withoutWitness;
   const { address } = typed.value;
   if (dr === undefined) return null;
-  const { ifPromoted, serving } = dr;
+  const { if_promoted: ifPromoted, serving } = dr;
   const words = promotionTexts(dr, contactOf(dr, now), here);
   // Omit the general failover warnings if the promotion's own text has a confirmation checkbox, which already names the other
   // cluster.
@@ -59,9 +59,9 @@ export default function Promote() {
           <Link href="/dr/failover">guided failover</Link>, which shows its plan first and can be resumed.
         </p>
         <Situation words={words}>
-          {serving !== undefined && serving.apiAddress !== '' && (
+          {serving !== undefined && serving.api_address !== '' && (
             <p>
-              Check it directly: <UiLink address={serving.apiAddress} />
+              Check it directly: <UiLink address={serving.api_address} />
             </p>
           )}
         </Situation>

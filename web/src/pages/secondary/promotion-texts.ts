@@ -75,7 +75,7 @@ export function contactTitle(dr: DrStatus, contact: Contact, here: string): stri
     case 'revoked':
       return `${primaryName} is running. It revoked ${here} as a secondary.`;
     case 'replaced':
-      return dr.serving?.isSilent
+      return dr.serving?.silent
         ? `${primaryName} was promoted. Whether it is still serving is unknown.`
         : `${primaryName} was promoted and is serving clients.`;
     case 'demoted':
@@ -91,8 +91,8 @@ function primaryRoleLabel(contact: Contact): string {
 
 /** Describes the possible data loss, and says so where it is unknown. */
 function lossLines(dr: DrStatus, contact: Contact, primaryName: string): readonly string[] {
-  const facts = dr.ifPromoted;
-  if (facts?.losesNothing === true) return [`No data loss: every write of ${primaryName} is here.`];
+  const facts = dr.if_promoted;
+  if (facts?.loses_nothing === true) return [`No data loss: every write of ${primaryName} is here.`];
   if (contact.kind === 'replaced') {
     const since = dr.serving?.since;
     return [
@@ -101,18 +101,18 @@ function lossLines(dr: DrStatus, contact: Contact, primaryName: string): readonl
     ];
   }
   if (contact.kind === 'none') return ['The number of writes that are missing here is unknown.'];
-  const missing = facts?.missingRecords;
+  const missing = facts?.missing_records_at_least ?? facts?.missing_records;
   const known =
     missing === undefined
       ? 'The number of writes that are missing here is unknown.'
       : missing === 0
         ? `All writes reported by ${primaryName} were replicated.`
         : `${countedText(missing, 'write')} reported by ${primaryName} ${missing === 1 ? 'was' : 'were'} not replicated.`;
-  return [known, ...laterLines(facts?.missingSeconds, contact, primaryName)];
+  return [known, ...laterLines(facts?.missing_seconds, contact, primaryName)];
 }
 
 /** Advises checking the other secondaries, which may be unreachable from here. */
-function siblingLines({ lastWal }: DrStatus): readonly string[] {
+function siblingLines({ last_wal: lastWal }: DrStatus): readonly string[] {
   if (lastWal === undefined) return [];
   return [
     `If there are other secondaries, check that none was promoted already. Promote the one with the highest last WAL index. Here it is ${numberText(lastWal)}.`,

@@ -105,7 +105,7 @@ export default function UpdatePrimary() {
             ({ dr: now }) =>
               now !== undefined &&
               (now.mode !== 'secondary' ||
-                now.lastError !== '' ||
+                now.last_error !== '' ||
                 (now.state === 'stream-wals' && before !== undefined)),
             answer,
           );

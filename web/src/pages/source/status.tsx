@@ -73,7 +73,7 @@ export default function WarmStandbyDetails({ source }: SourceProps) {
             },
             { term: 'Version', value: source.version ?? 'unknown' },
             { term: 'Serves clients', value: source.serves ? 'Yes' : 'No: sealed or unreachable' },
-            { term: 'Last heartbeat', value: <Ago time={dr?.lastContact ?? null} /> },
+            { term: 'Last heartbeat', value: <Ago time={dr?.last_contact ?? null} /> },
             { term: 'Raft index of the snapshot', value: numberText(snapshot?.raft_index) },
             ...(expires === null ? [] : [{ term: 'Token expires', value: utcText(expires) }]),
           ]}
@@ -86,7 +86,7 @@ export default function WarmStandbyDetails({ source }: SourceProps) {
 /** Shows the state and the RPO, below a notice of whatever has stopped the updates. */
 export function SourceProgress({ source, children }: SourceProps & { readonly children?: ReactNode }) {
   const { state, snapshot, activity } = source;
-  const lagSeconds = useCluster().dr?.lagSeconds;
+  const lagSeconds = useCluster().dr?.lag_seconds;
   const isKnown = useUnknownSince() === undefined;
   const [path] = useLocation();
   const { text, tone, remedy } = STATES[state];

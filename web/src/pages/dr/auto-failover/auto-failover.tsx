@@ -12,7 +12,7 @@ import { StateBanner } from './state.tsx';
 export default function AutoFailover() {
   return (
     <DrLayout>
-      {({ autoFailover: status }) =>
+      {({ auto_failover: status }) =>
         status === undefined ? (
           <Empty title="Automatic failover needs a witness">
             A secondary cannot tell a lost primary from a network partition. A witness at a third site decides

@@ -8,10 +8,10 @@ export function ReportLink({ last }: { readonly last: LastFailover }) {
   const { dr, seal } = useCluster();
   const page = `dr/reports?id=${last.report}`;
   if (seal?.clusterName === last.to) return <Link href={`/${page}`}>Show the report</Link>;
-  const promoted = dr?.serving?.name === last.to && dr.serving;
+  const promoted = dr?.serving?.cluster_name === last.to && dr.serving;
   return (
     promoted && (
-      <UiLink address={promoted.apiAddress} page={page}>
+      <UiLink address={promoted.api_address} page={page}>
         Show the report on {last.to}
       </UiLink>
     )

@@ -69,7 +69,7 @@ function rowsOf(status: AutoFailoverStatus): readonly Row[] {
 }
 
 function SettingsForm({ editing, initial }: { readonly editing: Editing; readonly initial: Json }) {
-  const known = useCluster().dr?.knownSecondaries ?? [];
+  const known = useCluster().dr?.known_secondaries ?? [];
   const form = useEndpointForm({
     endpoint,
     operation: 'update',
