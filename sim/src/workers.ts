@@ -7,21 +7,19 @@ import type { Scenario } from './world/scenario.ts';
 
 const WORKER = fileURLToPath(new URL('./worker.ts', import.meta.url));
 
-/** The default number of parallel processes. */
-export const PROCESSES: number = availableParallelism();
+const PROCESSES: number = availableParallelism();
 
 /** A worker's response: a result, or the reason why it has none. */
 export type WorkerAnswer =
   { readonly kind: 'result'; readonly result: Result } | { readonly kind: 'failure'; readonly text: string };
 
 /**
- * Runs every scenario, each in one of `processes` processes; `take` gets the results as they come and returns
+ * Runs every scenario, each in a worker; `take` gets the results as they come and returns
  * false to stop. Rejects when a worker dies or throws: then nothing is known of its world.
  */
 export async function runMany(
   scenarios: Iterable<Scenario>,
   take: (result: Result) => boolean | undefined,
-  processes: number = PROCESSES,
 ): Promise<void> {
   const source = scenarios[Symbol.iterator]();
   let going = true;
@@ -38,7 +36,7 @@ export async function runMany(
     });
   };
   try {
-    await Promise.all(Array.from({ length: processes }, lane));
+    await Promise.all(Array.from({ length: PROCESSES }, lane));
   } finally {
     going = false;
   }
@@ -80,11 +78,10 @@ function serve(
   });
 }
 
-/** Does `work` for every item, at most `lanes` at once; results in the order of the items. */
+/** Does `work` for every item, one for each processor at once; results in the order of the items. */
 export async function inParallel<T, R>(
   items: readonly T[],
   work: (item: T) => Promise<R>,
-  lanes: number = PROCESSES,
 ): Promise<readonly R[]> {
   const results = new Map<number, R>();
   let at = 0;
@@ -94,6 +91,6 @@ export async function inParallel<T, R>(
       results.set(mine, await work(items[mine] as T));
     }
   };
-  await Promise.all(Array.from({ length: Math.min(lanes, items.length) }, lane));
+  await Promise.all(Array.from({ length: Math.min(PROCESSES, items.length) }, lane));
   return [...results].sort(([a], [b]) => a - b).map(([, result]) => result);
 }

@@ -31,7 +31,7 @@ export async function shrunk(failed: Result): Promise<Result> {
   return best;
 }
 
-export function headlineOf({ history, violation }: Result): string {
+function headlineOf({ history, violation }: Result): string {
   return `seed ${history.seed} (histories): ${violation === undefined ? 'passes' : `${violation.check} ${violation.text}`}`;
 }
 
