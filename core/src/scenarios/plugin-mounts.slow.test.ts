@@ -8,6 +8,7 @@ import { certify } from '../base/x509/testing/authority.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
+import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { subscribe } from '../testing/events.ts';
 import { SeveralNodes } from '../testing/several-nodes.ts';
 import { Sites } from '../testing/sites.ts';
@@ -29,7 +30,7 @@ const AUTH: PluginAuth = {
   groupAliases: [{ name: 'staff' }],
   internal: { round: 1 },
 };
-const PATHS = { root: ['admin', 'open/admin'], unauthenticated: ['login', 'open/*', 'by/+/public'] };
+const PATHS = { root: ['admin', 'open/admin', 'keys/'], unauthenticated: ['login', 'open/*', 'by/+/public'] };
 
 /** One plugin at `p/` and at `auth/p/`, behind request workers. With `safety` the cluster has a DR secondary. */
 async function world(t: TestContext, safety?: Partial<SafetySettings>, config: Sites['config'] = {}) {
@@ -101,7 +102,7 @@ test('the special paths of a plugin decide who may call, and nobody may while th
     );
   assert.deepEqual(await statuses('', 'open/a/b by/x/public'), [200, 200]);
   assert.deepEqual(await statuses('', 'open by/x/y/public login2 open/admin'), [403, 403, 403, 403]);
-  assert.deepEqual(await statuses(token, 'x admin admin/'), [200, 403, 403]);
+  assert.deepEqual(await statuses(token, 'x admin admin/ keys/'), [200, 403, 403, 403]);
   plugins.files.clear();
   for (const running of plugins.running) running.crash();
   assert.deepEqual(await statuses('', 'open/a'), [403]);
@@ -507,6 +508,35 @@ test('a login gets an entity and its external groups, which each renewal asks th
     auth_method_accessors: [accessor],
   });
   assert.equal((await login()).at('auth.client_token'), '');
+  replies['update'] = () => ({ response: { auth: { policies: ['app'] } } });
+  assert.equal((await login()).status, 403, 'a login without an entity cannot pass MFA');
+});
+
+test('only a login path grants a token, which is renewed only if the plugin allows it', async (t) => {
+  const { a, replies, login } = await world(t);
+  replies['update'] = () => ({
+    response: { auth: { ...AUTH, lease: { ttlMs: HOUR_MS, renewable: false } } },
+  });
+  for (const path of ['p/login', 'p/x', 'auth/p/x'])
+    assert.match((await a.send('update', path)).text('errors'), /only an unauthenticated path/, path);
+  const token = (await login()).text('auth.client_token');
+  assert.equal(
+    (await a.send('update', 'auth/token/renew', { token })).text('errors'),
+    'lease is not renewable',
+  );
+});
+
+test('a restore does not take the later data of a plugin that has moved to another namespace', async (t) => {
+  const { sites, a, hostAt } = await world(t);
+  const file = fileOf(await sites.settle(snapshotOf(a.vault.core)));
+  await a.write('sys/namespaces/team');
+  await sites.settle(a.write('sys/remount', { from: 'p', to: 'team/p' }));
+  await (await hostAt('team/p/')).storage.put('theirs', utf8('x'), false);
+  const path = 'sys/storage/raft/snapshot';
+  const restoring = a.vault.handle(
+    testRequest({ operation: 'update', path, token: a.keys.root, upload: file }),
+  );
+  assert.match(text((await sites.settle(restoring)).body), /another tenant's/);
 });
 
 test("templates see the metadata that a plugin gave the login's alias, and not that of the token", async (t) => {

@@ -1,10 +1,13 @@
 /** Tests, for every engine, the put-back of a lease whose user may already have a new lease from the search for lost users. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { awsWorld } from '../../testing/backends/aws.ts';
 import { AclServer, CONNECTION } from '../../testing/backends/database.ts';
 import { type Answer, DR, Sites } from '../../testing/sites.ts';
 import { CONFIG, MemoryDirectory, ROLE } from '../directory/testing/memory-directory.ts';
+import { refuseDeleted } from './found-users.ts';
+import { noteFound } from './serials.ts';
 
 const loginOf = (user: Answer) => ({
   username: user.text('data.username'),
@@ -107,3 +110,12 @@ for (const [engine, setUp] of Object.entries(ENGINES)) {
     assert.equal(works(), false);
   });
 }
+
+test('no lease renews a user that was deleted with the lease of the search', async () => {
+  const user = { connection: 'c', epoch: 'e', serial: 1 };
+  await mapStore().transact(async (view) => {
+    await refuseDeleted(view, user);
+    noteFound(view, user, 'lease');
+    await assert.rejects(refuseDeleted(view, user), /has been deleted/);
+  });
+});

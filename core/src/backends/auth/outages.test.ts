@@ -1,4 +1,4 @@
-/** Every login that asks an HTTP service, against one that lags, throttles, hangs and fails. cert.test.ts has OCSP. */
+/** Every login that asks an HTTP service, against one that lags, throttles, hangs and fails. The cert tests have OCSP. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
@@ -9,7 +9,7 @@ import { inNoTime, waitedFor } from '../../base/testing/env.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { worldWith } from '../../testing/backends/accounts.ts';
 import { arnOf, sessionReply, signedFields, xmlReply } from '../../testing/backends/aws-auth.ts';
-import { ANNS_TOKEN, testGitHub } from './github/testing/github.ts';
+import { ACME, ANNS_TOKEN, testGitHub } from './github/testing/github.ts';
 import { CLIENT, signer, testIssuer } from './jose/testing/issuer.ts';
 import { testApiServer } from './kubernetes/testing/api-server.ts';
 
@@ -73,18 +73,29 @@ const SERVICES: Readonly<Record<string, (world: World) => Promise<Service>>> = {
   }),
   aws: async () => ({
     answer: async () => sessionReply(),
-    writes: { 'role/r': { bound_iam_principal_arn: arnOf('role/web'), resolve_aws_unique_ids: false } },
+    writes: {
+      'config/client': { iam_server_id_header_value: '' },
+      'role/r': { bound_iam_principal_arn: arnOf('role/web'), resolve_aws_unique_ids: false },
+    },
     next: async () => ({ role: 'r', ...(await signedFields()) }),
   }),
 };
 
+/** Settings that a login must not outlive, to merge into the `writes` of its service. */
+const CHANGES: Readonly<Record<string, Readonly<Record<string, Json>>>> = {
+  jwt: { config: { default_role: 'r' } },
+  oidc: { config: { default_role: 'r' } },
+  kubernetes: { config: { token_reviewer_jwt: 'other' }, 'role/r': { bound_service_account_names: 'other' } },
+  github: { config: { base_url: `${URL}/other`, organization_id: ACME } },
+  aws: { 'config/client': { iam_server_id_header_value: 'other' } },
+};
+
 for (const [type, make] of Object.entries(SERVICES)) {
-  test(`${type}: a login outlasts a passing failure, gets 500 in an outage, and works right after it`, async () => {
+  async function mounted() {
     let troubles: Trouble[] = [];
     const http = async (question: OutboundRequest): Promise<HttpReply> =>
       (await troubles.shift()?.()) ?? inNoTime(service).answer(question);
     const world = await worldWith(`auth/${type}`, { http, aws: new FakeAws({ now: () => 0 }) });
-    const { env } = world;
     const service = await make(world);
     await world.must('update', `sys/auth/${type}`, { type });
     for (const [path, body] of Object.entries(service.writes)) await world.write(path, body);
@@ -94,8 +105,25 @@ for (const [type, make] of Object.entries(SERVICES)) {
         type === 'oidc'
           ? world.call('read', 'auth/oidc/oidc/callback', login)
           : world.call('update', `auth/${type}/login`, login);
-      return (await waitedFor(env, call)).status;
+      return (await waitedFor(world.env, call)).status;
     }
+    return { ...world, service, statusOf };
+  }
+
+  test(`${type}: a login fails if its settings change, or its role is deleted, while the service answers`, async () => {
+    const { write, must, service, statusOf } = await mounted();
+    for (const [path, change] of Object.entries(CHANGES[type] ?? {})) {
+      const meanwhile = async () => void (await write(path, { ...service.writes[path], ...change }));
+      assert.equal(await statusOf(await service.next(), [meanwhile]), 503, path);
+      await write(path, service.writes[path]);
+    }
+    if (type === 'github') return;
+    const remove = async () => void (await must('delete', `auth/${type}/role/r`));
+    assert.equal(await statusOf(await service.next(), [remove]), 400);
+  });
+
+  test(`${type}: a login outlasts a passing failure, gets 500 in an outage, and works right after it`, async () => {
+    const { env, service, statusOf } = await mounted();
     const lag = () => env.timers.sleep(15_000).then(() => undefined);
     const fail = async () => xmlReply('', 503);
     const throttle = async () =>

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ACTIVE_NODE_WAIT_MS_MAX, LEASE_MS, LEASE_TRY_MS_MAX, STEP_DOWN_MS } from '../../base/limits.ts';
+import { testRequest } from '../../model/logical/testing/request.ts';
+import { hasValidToken } from '../../requests/kernel/authorization/status-reader.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { errorsOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
@@ -38,6 +40,28 @@ test('a node that starts without a quorum is unsealed, says what it lacks, and s
   await assert.rejects(raft.read(b, 'sys/mounts'), { status: 503, message: NO_QUORUM });
   raft.machine('b').hasQuorum = true;
   assert.equal((await raft.read(b, 'sys/mounts')).status, 200);
+  await raft.close();
+});
+
+test('a standby node whose store is stale trusts no token, for a request, a status or an open stream', async (t) => {
+  const { raft, a, b } = await pair();
+  const { core } = b.vault;
+  const request = testRequest({ operation: 'read', path: 'sys/monitor', token: raft.token });
+  const watch = t.mock.method(core.loggers, 'watch');
+  const seen: string[] = [];
+  (await raft.settle(b.vault.handle(request))).feed?.(
+    () => seen.push('line'),
+    () => seen.push('end'),
+  );
+  raft.machine('b').disk.isFull = true;
+  await raft.write(a, 'cubbyhole/x', { v: 1 });
+  await raft.until('it is stale', () => core.barrier.ledger.member?.isStale() === true);
+  await assert.rejects(hasValidToken(core, request), /not up to date/);
+  assert.equal((await raft.settle(b.vault.handle(request))).status, 503);
+  // A log stream ends with its first line after 30 seconds without a check.
+  await raft.pass(31_000);
+  watch.mock.calls[0]?.arguments[2]('a line');
+  assert.deepEqual(seen, ['end']);
   await raft.close();
 });
 

@@ -44,6 +44,14 @@ test('a mount without its plugin keeps its entries and leases, serves nothing, a
   assert.deepEqual(await listed('mounts'), []);
 });
 
+test('a token of a closed auth method is not renewed', async (t) => {
+  const source = new TokenSource();
+  source.mount('auth/okta/', 'okta', { config: { read_only: true } });
+  const token = source.token({ path: 'auth/okta/login/ann' });
+  const { call } = await kept(t, source);
+  assert.match((await call('update', 'auth/token/renew', { token })).text('errors'), /auth method is closed/);
+});
+
 test('a database connection is kept with its roles and leases, in a mount that stays open', async (t) => {
   const source = new TokenSource();
   const db = source.mount('db/', 'database');

@@ -6,6 +6,7 @@ import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { checkEntrySize } from '../../storage/barrier/barrier-tx.ts';
 import { jsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
+import { READ_ONLY_KEY } from '../../storage/barrier/set-keys.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
@@ -31,7 +32,7 @@ import {
   parentIds,
   saveGroup,
 } from './group.ts';
-import { entityOfLogin, syncExternalGroups } from './login.ts';
+import { applyIdentityChange, entityOfLogin, syncExternalGroups } from './login.ts';
 import { isSharded } from './member-shards.ts';
 import { removeMemberships, removePendingMemberships } from './membership-cleanup.ts';
 import { entityForAlias } from './testing/login.ts';
@@ -139,6 +140,23 @@ test('a disabled or deleted entity invalidates its tokens and logins', async () 
     refused(403, /permission denied/),
   );
   assert.notEqual((await login('ann')).entityId, entityId);
+});
+
+test('a disabled entity gets no MFA secret and no local alias through a performance secondary', async () => {
+  const { store, env, login } = world();
+  const { entityId } = await login('ann');
+  const enroll = (secrets = {}) =>
+    store.transact((tx) => applyIdentityChange(tx, env, { kind: 'enrollment', entityId, secrets }));
+  await assert.rejects(enroll({ unknown: {} }), refused(403, /permission denied/));
+  const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
+  await store.transact((tx) => saveEntity(tx, { ...entity, disabled: true }, entity));
+  await assert.rejects(enroll(), refused(403, /permission denied/));
+  const local = store.transact((tx) => {
+    putJson(tx, READ_ONLY_KEY, true);
+    const call = { tx, env, identityChanged: { createdEntityId: entityId } };
+    return entityOfLogin(call, { mountAccessor: 'local', name: 'ann', metadata: {} }, true);
+  });
+  await assert.rejects(local, refused(403, /permission denied/));
 });
 
 test('deleting an entity leaves no trace of it', async () => {

@@ -5,9 +5,10 @@ import { authLeaseId } from '../tokens/keys.ts';
 import { revokeTree } from '../tokens/revoke.ts';
 import { HOUR_MS } from '../tokens/testing/world.ts';
 import { dueLeases } from './expiry.ts';
-import { putSecretLease } from './lease.ts';
+import { putSecretLease, type SecretLease } from './lease.ts';
 import { irrevocableLeases, listLeases } from './list.ts';
-import { renewLease, renewToken } from './renew.ts';
+import { confirmLease } from './register.ts';
+import { intendRenewal, renewLease, renewToken } from './renew.ts';
 import { revokeLease } from './revoke.ts';
 import { revokePrefix } from './revoke-prefix.ts';
 import { expireDue } from './testing/expire.ts';
@@ -417,4 +418,24 @@ test('two concurrent prefix revocations both take effect immediately', async () 
   for (const { text } of made) assert.equal(await world.lookup(text), undefined);
   await world.expireAll();
   assert.deepEqual(world.rows(''), ['local/token/salt']);
+});
+
+test('a lease that ends while its engine works is neither confirmed nor extended', async () => {
+  const { store, deps, env, create, register, expireAll } = leaseWorld();
+  const { entry: token } = await create({ ttlMs: 9 * HOUR_MS });
+  const revoke = (id: string) => store.transact((tx) => revokeLease(tx, deps, id));
+  const expire = async () => env.clock.setNow(env.clock.now() + HOUR_MS);
+  const confirm = (lease: SecretLease) => store.transact((tx) => confirmLease(tx, deps, lease, lease));
+  const extend = (lease: SecretLease) => store.transact((tx) => intendRenewal(tx, deps, lease));
+  for (const end of [revoke, expire]) {
+    const lease = await register({ token, unconfirmed: true });
+    await end(lease.id);
+    await assert.rejects(confirm(lease), /rolled back/);
+  }
+  const lease = await register({ token });
+  await revoke(lease.id);
+  await assert.rejects(extend(lease), /lease expired/);
+  await expireAll();
+  await assert.rejects(extend(lease), /lease not found/);
+  await assert.rejects(confirm(lease), /rolled back/);
 });

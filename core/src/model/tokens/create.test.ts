@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TOKEN_DEPTH_MAX } from '../../base/limits.ts';
+import { REVOCATION_INLINE_ROWS_MAX, TOKEN_DEPTH_MAX } from '../../base/limits.ts';
 import { createRootToken } from './create.ts';
 import { lookupByAccessor, lookupToken } from './lookup.ts';
+import { revokeOrphan } from './revoke.ts';
 import { HOUR_MS, tokenWorld } from './testing/world.ts';
 
 test('a service token is found by its text and its accessor, and its text is stored nowhere', async () => {
@@ -118,6 +119,11 @@ test('a child needs a live parent', async () => {
   await world.create({ parent: parent.entry.id });
   world.env.clock.setNow(parent.entry.creationTime + 1000);
   await assert.rejects(world.create({ parent: parent.entry.id }), /no parent found/);
+  // With this many children, its revocation continues in the background.
+  const { id } = (await world.create()).entry;
+  for (let count = 0; count <= REVOCATION_INLINE_ROWS_MAX; count++) await world.create({ parent: id });
+  await world.store.transact((tx) => revokeOrphan(tx, world.deps, id));
+  await assert.rejects(world.create({ parent: id }), /no parent found/);
 });
 
 test('a chain of parents is bounded, and its last child works', async () => {

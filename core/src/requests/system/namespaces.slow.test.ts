@@ -173,11 +173,30 @@ test('a token that a parent namespace created needs sudo, and ends with its pare
   await site.write('sys/policies/acl/admin', { policy: 'path "red/*" { capabilities = ["update"] }' });
   const weak = root.with(await tokenOf(root, { policies: ['admin'] })).in('red');
   assert.match((await weak.send('update', 'auth/token/create')).text('errors'), /sudo/);
+  const asRoot = await root.in('red').send('update', 'auth/token/create', { policies: ['root'] });
+  assert.match(asRoot.text('errors'), /may not be created from a parent namespace/);
   const parent = root.with(await tokenOf(root, { ttl: '1h' }));
   const child = red.with(await tokenOf(parent.in('red'), { policies: ['admin'] }));
   assert.equal((await child.read('sys/mounts')).status, 200);
   await parent.write('auth/token/revoke-self');
   assert.equal((await child.read('sys/mounts')).status, 403);
+});
+
+test("a parent namespace's entity enrolls in no MFA method and logs in at no OIDC client here", async () => {
+  const { red, root } = await cluster();
+  await root.write('auth/token/roles/people', { allowed_entity_aliases: 'ann' });
+  const made = await root.write('auth/token/create/people', { entity_alias: 'ann' });
+  const ann = red.with(made.text('auth.client_token'));
+  const method_id = (await red.write('identity/mfa/method/totp', { issuer: 'i' })).at('data.method_id');
+  const redirect_uri = 'https://app.test';
+  await red.write('identity/oidc/key/default', { algorithm: 'EdDSA' });
+  await red.write('identity/oidc/client/app', { redirect_uris: redirect_uri, assignments: 'allow_all' });
+  const client_id = (await red.read('identity/oidc/client/app')).at('data.client_id');
+  for (const [path, body] of [
+    ['mfa/method/totp/generate', { method_id }],
+    ['oidc/provider/default/authorize', { client_id, redirect_uri, response_type: 'code', scope: 'openid' }],
+  ] as const)
+    assert.match(JSON.stringify((await ann.send('update', `identity/${path}`, body)).json), /namespace/);
 });
 
 test('logins, entities, token roles and wrapping stay in their namespace', async () => {
@@ -251,6 +270,11 @@ test('a lock covers descendants, and takes its key or a root token to end', asyn
   }
   assert.doesNotMatch((await red.in('blue').read('auth/token/lookup-self')).text('errors'), /red/);
   assert.equal((await blue.read('sys/mounts')).status, 200);
+  for (const move of [
+    { from: 'red/kv', to: 'blue/x' },
+    { from: 'blue/kv', to: 'red/x' },
+  ])
+    assert.match((await root.send('update', 'sys/remount', move)).text('errors'), /"red\/" is locked/);
   for (const body of [{}, { unlock_key: 'wrong' }])
     assert.equal((await red.send('update', UNLOCK, body)).status, 400);
   assert.match((await site.send('update', `${UNLOCK}/red/app`)).text('errors'), /unlock that first/);
@@ -305,8 +329,10 @@ test('an interrupted deletion resumes after a restart', async () => {
   await red.write('sys/mounts/accounts', { type: 'accounts' });
   await red.read('accounts/creds/app');
   for (let count = 0; count < 110; count++) await red.write(`sys/mounts/m${count}`, { type: 'kv' });
+  const token = await tokenOf(red, { type: 'batch', no_parent: true });
   const answer = await sites.settle(site.send('delete', 'sys/namespaces/red'));
   assert.match(answer.text('warnings'), /continues in the background/);
+  assert.equal((await site.send('update', 'auth/token/lookup', { token })).status, 403);
   assert.equal((await site.send('update', 'sys/namespaces/red')).status, 409);
   assert.equal((await red.in('').read('auth/token/lookup-self')).status, 403);
   await site.restart();

@@ -60,7 +60,7 @@ export async function acmeWorld(config: object = {}) {
     }
     const finalize = async (ordered: AnyJson, names: object = {}) =>
       post(ordered.finalize, { csr: await world.csr({ format: 'der', ...names }) });
-    return { jwk, signed, post, order, publish, finalize, kid: () => kid ?? '' };
+    return { privateKey, jwk, signed, post, order, publish, finalize, kid: () => kid ?? '' };
   }
   return { ...world, client };
 }

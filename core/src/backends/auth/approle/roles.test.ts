@@ -274,3 +274,11 @@ test('metadata is JSON or pairs, also in base64', () => {
     assert.throws(() => parseMetadata(given), text, given);
   }
 });
+
+test('a secret ID that is destroyed through another role is refused, and still logs in', async () => {
+  const { credentials, write, login } = await approleWorld();
+  const [mine] = [await credentials('mine'), await credentials('other')];
+  const { errors } = await write('role/other/secret-id/destroy', { secret_id: mine.login.secret_id });
+  assert.match(String(errors), /belongs to another role/);
+  assert.equal((await login(mine.login)).status, 200);
+});

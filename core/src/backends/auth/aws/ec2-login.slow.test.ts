@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { pem } from '@holdfast/api/pem';
 import { arnOf, assertRefused, awsWorld, DOCUMENT, INSTANCE_ID } from '../../../testing/backends/aws-auth.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
+import { type AccessEntry, checkReauthentication } from './access-list.ts';
 import { DSA_KEYS, RSA_KEYS } from './identity-document.ts';
 import { DocumentSigner } from './testing/signer.ts';
 
@@ -111,6 +112,9 @@ test('the role or an empty nonce allows one login', async () => {
     assert.equal((await withNonce(nonce)).status, 200);
     assertRefused(await withNonce(nonce, LATER), /reauthentication is disabled/);
   }
+  // An entry that was converted from Vault may have both the flag and a nonce.
+  const entry = { isSingleLogin: true, nonce: 'n', pendingTime: DOCUMENT.pendingTime } as AccessEntry;
+  assert.throws(() => checkReauthentication(entry, entry, false), /reauthentication is disabled/);
 });
 
 test('each constraint admits its instance and no other', async () => {

@@ -181,10 +181,11 @@ test("behind commas, a client may send its chain, its role's CAs, and the issuer
   assert.equal((await login([web, middle, root, next])).status, 200);
 });
 
-test('a connection without TLS cannot log in', async () => {
-  const { ask } = await certWorld();
+test('a connection without TLS or a readable certificate cannot log in', async () => {
+  const { ask, login } = await certWorld();
   const { status, errors } = await ask('update', `${PATH}/login`, { token: '' });
   assert.deepEqual([status, errors], [400, ['tls connection required']]);
+  assert.match(String((await login([{ ...web, der: utf8('damaged') }])).errors), /^invalid certificate/);
 });
 
 test('a certificate must match every allow list of a role', async () => {
@@ -355,6 +356,22 @@ test('an OCSP responder is queried by GET or POST, and its response is cached wh
   ocsp.mood.since = clock.now() - 60_000;
   await write('certs/web', { ocsp_this_update_max_age: '59s' });
   assert.match((await login([web, middle])).errors?.[0] ?? '', /older than ocsp_this_update_max_age/);
+});
+
+test('a login heeds what changes while the responder answers, and an answer is cached for a day at most', async () => {
+  const { node, write, login, outside } = await certWorld({ ocsp_enabled: true });
+  const { clock } = node.env;
+  const ocsp = responder(middle, () => clock.now());
+  ocsp.statuses.set(web.serial, 'good');
+  ocsp.mood.next = clock.now() + 100 * 3_600_000;
+  for (const [path, change, status] of [
+    ['certs/web', { token_policies: 'other' }, 503],
+    ['crls/mine', { crl: (await revocationList(middle, [web])).pem }, 400],
+  ] as const) {
+    outside.set('ocsp.example', (question) => write(path, change).then(() => ocsp.answer(question)));
+    assert.equal((await login([web, middle])).status, status, path);
+    clock.setNow(clock.now() + 25 * 3_600_000);
+  }
 });
 
 test('only the issuer or its delegated responder may sign OCSP responses for its certificates', async () => {

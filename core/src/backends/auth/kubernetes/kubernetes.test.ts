@@ -98,6 +98,21 @@ test('a pod logs in with its token, which the API server reviews', async () => {
   );
 });
 
+test('a review counts only if it confirms the token, its audience and its service account', async () => {
+  const { login, tokenOf, api } = await kubernetesWorld();
+  const user = { username: 'system:serviceaccount:team-a:app', uid: 'u1' };
+  for (const [change, expected] of [
+    [{}, 200],
+    [{ authenticated: false }, 403],
+    [{ audiences: ['other'] }, 403],
+    [{ user: { ...user, uid: 'u2' } }, 403],
+  ] as const) {
+    const status = { authenticated: true, audiences: ['api'], user, ...change };
+    api.answer = async () => ({ status: 201, headers: {}, body: Buffer.from(JSON.stringify({ status })) });
+    assert.equal((await login(await tokenOf('app'))).status, expected, JSON.stringify(change));
+  }
+});
+
 test('legacy tokens from Secrets, without time claims, are accepted', async () => {
   const { login, key } = await kubernetesWorld({}, { audience: '' });
   const old = 'kubernetes.io/serviceaccount/';

@@ -136,6 +136,23 @@ test('a renewal asks the directory for the password and the groups again', async
   assert.equal(await renew(auth), '400 failed to renew entry: invalid credentials');
 });
 
+test('a result counts only for the alias and the settings that it was asked with', async () => {
+  const { login, tried, renew, write, directory } = await world({ userfilter: '(uid={{.Username}})' });
+  const ann = { uid: ['ann'], userpassword: ['Ann-pw'] };
+  directory.put(ANN, { ...ann, cn: ['Ann'] });
+  const auth = await login();
+  directory.put(ANN, { ...ann, cn: ['bob'] });
+  assert.match(String(await renew(auth)), /^400 .*another entity alias/);
+  directory.put(ANN, ann);
+  assert.equal(await tried('ann', 'Ann-pw'), '400 missing entity alias attribute value');
+  directory.relay = (session) => {
+    directory.relay = (later) => later;
+    const change = () => write('config', { userfilter: '(title=staff)' });
+    return { ...session, search: (search) => change().then(() => session.search(search)) };
+  };
+  assert.match(await tried('ann', 'Ann-pw'), /^503 the configuration was changed/);
+});
+
 test('a policy template sees the name of the login', async () => {
   const { must, write, login, callAs } = await world();
   const accessor = ((await must('read', 'sys/auth/ldap'))['data'] as Json)['accessor'];

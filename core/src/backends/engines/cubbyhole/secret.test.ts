@@ -87,7 +87,7 @@ test('batch tokens and unauthenticated callers have no cubbyhole', async () => {
   const world = await mountedFixture();
   const errors = ["cubbyhole operations are only supported by 'service' type tokens"];
   for (const operation of ['read', 'update', 'delete', 'list'] as const) {
-    const asked = { body: { a: 1 }, caller: callerWith('', 'batch') };
+    const asked = { body: { a: 1 }, caller: callerWith('aaaa', 'batch') };
     assert.deepEqual(await world.ask(operation, 'cubbyhole/x', asked), { status: 400, errors }, operation);
   }
   assert.deepEqual(await world.ask('read', 'cubbyhole/x'), { status: 403, errors: ['permission denied'] });

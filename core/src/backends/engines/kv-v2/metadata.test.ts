@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runSync } from '../../../base/pace.ts';
 import type { Caller } from '../../../model/logical/context.ts';
-import { ROOT_ACL } from '../../../model/policy/compile.ts';
+import { compileAcl, ROOT_ACL } from '../../../model/policy/compile.ts';
+import { readPolicy } from '../../../model/policy/policy.ts';
 import { type Mounted, mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 const ROOT = { acl: ROOT_ACL } as Caller;
@@ -259,6 +261,14 @@ test('a patch may not make custom metadata larger than a write may', async () =>
   assert.equal(Object.keys((await read(world, 'app'))['custom_metadata'] as object).length, 40);
   assert.equal((await patch({ ...pairs(40, 25), k0: null })).status, 204);
   assert.equal(Object.keys((await read(world, 'app'))['custom_metadata'] as object).length, 64);
+});
+
+test('a detailed list is refused where the metadata is denied', async () => {
+  const world = await mountedFixture();
+  await put(world, 'team/app');
+  const { rules } = runSync(readPolicy('path "secret/metadata/team/*" { capabilities = ["deny"] }'));
+  const caller = { acl: compileAcl(rules, undefined) } as Caller;
+  assert.equal((await world.ask('list', 'secret/detailed-metadata/team/', { caller })).status, 403);
 });
 
 test('a detailed list of an empty folder is a 404', async () => {

@@ -326,3 +326,15 @@ test("a certificate from a drill's copy expires within five minutes, because the
   const late = new Date(clock.now() + 9000 * HOUR_MS).toISOString();
   await refuses('issue/web', { common_name: 'a.example.com', not_after: late }, /beyond the expiration/);
 });
+
+test('a role refuses alternative names beside those that it lists', async () => {
+  const { patch, refuses } = await pkiWorld();
+  const lists = { allowed_uri_sans: 'spiffe://a/*', allowed_other_sans: '1.2.3;utf8:ann' };
+  await patch('roles/web', { ...lists, allow_ip_sans: false });
+  for (const [names, why] of [
+    [{ uri_sans: 'spiffe://b/a' }, /not valid for this role/],
+    [{ other_sans: '1.2.3;utf8:bob' }, /bob not allowed for OID/],
+    [{ ip_sans: '10.0.0.1' }, /^IP Subject Alternative Names are not allowed/],
+  ] as const)
+    await refuses('issue/web', { common_name: 'a.example.com', ...names }, why);
+});

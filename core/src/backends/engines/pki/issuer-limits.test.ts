@@ -191,3 +191,27 @@ test('a certificate that would lack something, or be of no use, is refused', asy
   const address = new x509.SubjectAlternativeNameExtension([{ type: 'ip', value: '11.0.0.1' }]);
   await refuses('sign/web', { csr: await csrOf('CN=a', address) }, /"11.0.0.1" is not allowed/);
 });
+
+test('an issuer neither revokes itself, nor cross-signs what is no root, nor signs CRLs without that usage', async () => {
+  const { write, refuses, issue, root } = await pkiWorld();
+  await refuses('revoke', { serial_number: root.serial_number }, /to its own CRL/);
+  await refuses('root/sign-self-issued', { certificate: (await issue()).certificate }, /not a CA/);
+  const sub = await certify('CN=Sub', { authority: {}, issuer: await certify('CN=Top', { authority: {} }) });
+  await refuses('root/sign-self-issued', { certificate: sub.pem }, /not self-issued/);
+  const { pem } = await certify('CN=Other', { authority: { mayNotSign: true } });
+  const [id] = (await write('issuers/import/cert', { pem_bundle: pem })).imported_issuers;
+  await refuses(`issuer/${id}`, { usage: 'crl-signing' }, /lacks the CRLSign/);
+});
+
+test('a short RSA key is neither generated nor certified', async () => {
+  const { refuses } = await pkiWorld();
+  await refuses('keys/generate/internal', { key_type: 'rsa', key_bits: 1024 }, /unsafe/);
+  const signingAlgorithm = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' };
+  const short = { ...signingAlgorithm, modulusLength: 1024, publicExponent: Uint8Array.of(1, 0, 1) };
+  const keys = await webcrypto.subtle.generateKey(short, true, ['sign', 'verify']);
+  const csr = await x509.Pkcs10CertificateRequestGenerator.create(
+    { name: 'CN=a', keys, signingAlgorithm },
+    webcrypto,
+  );
+  await refuses('sign-verbatim', { csr: csr.toString('pem') }, /unsafe/);
+});

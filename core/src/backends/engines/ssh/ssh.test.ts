@@ -60,3 +60,31 @@ test('a one-time password expires at first use, or at its TTL even if its lease 
   await env.clock.advance(768 * 3_600_000);
   assert.equal(await refusal('verify', { otp: late }), 'OTP not found');
 });
+
+test('a role refuses whatever it does not allow', async () => {
+  const { line: public_key, write, refusal } = await authority();
+  const hosts = { ...ANYBODY, allow_host_certificates: true, allowed_domains: 'example.com' };
+  const otp = { key_type: 'otp', default_user: 'alice', cidr_list: '10.0.0.0/8' };
+  for (const [role, path, body, why] of [
+    [ANYBODY, 'sign', { key_id: 'root' }, /key_id is not allowed/],
+    [ANYBODY, 'sign', { cert_type: 'host' }, /'host' is not allowed/],
+    [ANYBODY, 'sign', { extensions: { 'permit-pty': '' } }, /not on allowed list/],
+    [
+      { ...ANYBODY, allowed_critical_options: 'a' },
+      'sign',
+      { critical_options: { b: '' } },
+      /not on allowed/,
+    ],
+    [{ ...ANYBODY, max_ttl: 60 }, 'sign', { ttl: 61 }, /larger than maximum/],
+    [{ ...ANYBODY, allowed_users: '' }, 'sign', {}, /not configured to allow any/],
+    [{ ...ANYBODY, allowed_user_key_lengths: { rsa: 2048 } }, 'sign', {}, /type ed25519 is not allowed/],
+    [{ ...ANYBODY, allowed_user_key_lengths: { ec: 384 } }, 'issue', { key_type: 'ec' }, /invalid size/],
+    [hosts, 'sign', { cert_type: 'host', valid_principals: 'a.example.com' }, /not a valid value/],
+    [otp, 'sign', {}, /issues one-time passwords/],
+    [otp, 'creds', { ip: '192.0.2.1' }, /does not belong to role/],
+    [ANYBODY, 'creds', { ip: '10.0.0.1' }, /issues certificates/],
+  ] as const) {
+    await write('roles/r', role);
+    assert.match(await refusal(`${path}/r`, { public_key, ...body }), why);
+  }
+});

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { crc32, inflateSync } from 'node:zlib';
 import { utf8 } from '../../../base/bytes.ts';
 import { engineWorld } from '../../../testing/backends/engine.ts';
+import { RecoveryWorld } from '../../../testing/recovery.ts';
 import { fromBase32, toBase32 } from './base32.ts';
 
 const keyOf = (bytes: number) => toBase32(utf8('1234567890'.repeat(7).slice(0, bytes)));
@@ -88,4 +89,12 @@ test('base32 is read as services show it', () => {
   for (const shown of ['MZXW6YTBOI======', 'mzxw 6ytb oi'])
     assert.deepEqual(fromBase32(shown), utf8('foobar'));
   assert.deepEqual(['MZ1W', 'MY=A', 'M', '='].map(fromBase32), [2, 2, 1, 0]);
+});
+
+test('a recovery never replaces a newer key', async () => {
+  const { world, a } = await RecoveryWorld.with({ totp: 'totp' });
+  await a.write('totp/keys/k', { key: keyOf(20) });
+  const past = await world.snapshot(a);
+  await a.write('totp/keys/k', { key: keyOf(32) });
+  await assert.rejects(past.atPath('totp/keys/k'), /a newer key has this name/);
 });

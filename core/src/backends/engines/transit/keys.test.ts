@@ -225,3 +225,54 @@ test('a soft-deleted key is used for nothing until it is restored, and loses not
   assert.equal('soft_deleted' in (await read('keys/a')), false);
   assert.equal((await ask('delete', 'transit/keys/none/soft-delete')).status, 204);
 });
+
+test('every operation refuses a version outside the limits of its key, and a key that is not for it', async () => {
+  const { ask, write } = await transitWorld();
+  const [input, plaintext] = ['aGk=', 'aGk='];
+  await write('keys/aes', { exportable: true });
+  await write('keys/ec', { type: 'ecdsa-p256', exportable: true });
+  await write('keys/derived', { type: 'ed25519', derived: true });
+  const { ciphertext } = await write('encrypt/aes', { plaintext });
+  const { hmac } = await write('hmac/aes', { input });
+  const { signature } = await write('sign/ec', { input });
+  for (const name of ['aes', 'ec']) {
+    for (const _ of [2, 3]) await write(`keys/${name}/rotate`);
+    await write(`keys/${name}/config`, { min_decryption_version: 2, min_encryption_version: 3 });
+  }
+  await write('keys/trimmed');
+  await write('keys/trimmed/rotate');
+  await write('keys/trimmed/config', { min_decryption_version: 2, min_encryption_version: 2 });
+  await write('keys/trimmed/trim', { min_available_version: 2 });
+  const newer = (text: unknown) => String(text).replace(':v1:', ':v4:');
+  // A row without a body is a read.
+  for (const [path, why, body] of [
+    ['verify/aes', /too old/, { input, hmac }],
+    ['verify/ec', /too old/, { input, signature }],
+    ['decrypt/aes', /too old/, { ciphertext }],
+    ['rewrap/aes', /too old/, { ciphertext }],
+    ['export/hmac-key/aes/1', /below minimum decryption version/],
+    ['keys/ec/csr', /no such key version/, { version: 1 }],
+    ['hmac/aes', /too old/, { input, key_version: 2 }],
+    ['encrypt/aes', /less than the minimum/, { plaintext, key_version: 2 }],
+    ['sign/ec', /less than the minimum/, { input, key_version: 2 }],
+    ['verify/aes', /too new/, { input, hmac: newer(hmac) }],
+    ['verify/ec', /too new/, { input, signature: newer(signature) }],
+    ['decrypt/aes', /too new/, { ciphertext: newer(ciphertext) }],
+    ['hmac/aes', /latest key version is 3/, { input, key_version: 4 }],
+    ['keys/aes/trim', /greater than minimum decryption/, { min_available_version: 3 }],
+    ['keys/aes/trim', /greater than minmum encryption/, { min_available_version: 4 }],
+    ['keys/trimmed/config', /encryption version should not be less/, { min_encryption_version: 0 }],
+    ['keys/trimmed/config', /decryption version should not be less/, { min_decryption_version: 1 }],
+    ['decrypt/ec', /decryption not supported/, { ciphertext }],
+    ['keys/aes/csr', /does not support signing/, {}],
+    ['keys/derived/csr', /derivation enabled/, {}],
+    ['export/encryption-key/ec', /encryption not supported/],
+    ['export/signing-key/aes', /signing not supported/],
+    ['export/certificate-chain/aes', /chain not supported/],
+    ['byok-export/aes/trimmed', /not exportable/],
+    ['byok-export/aes/ec', /must be a rsa key/],
+  ] as const) {
+    const { errors } = await ask(body ? 'update' : 'read', `transit/${path}`, { body: body ?? {} });
+    assert.match(String(errors), why, path);
+  }
+});

@@ -41,6 +41,16 @@ test('only tokens that the source could have issued are accepted', async (t) => 
   assert.deepEqual(await accepted(site, Object.fromEntries(cut.entries())), []);
 });
 
+test('a batch token of a deleted namespace does not become one of the root namespace', async (t) => {
+  const s = new TokenSource();
+  s.tenant('team/', 'AbCdE');
+  const tokens = { batch: s.batch({ namespaceId: 'AbCdE' }) };
+  const { site, call } = await converted(t, s);
+  assert.deepEqual(await accepted(site, tokens), ['batch']);
+  await call('delete', 'sys/namespaces/team');
+  assert.deepEqual(await accepted(site, tokens), []);
+});
+
 test('the keys of batch tokens last for the longest TTL, and are then deleted', async (t) => {
   const s = new TokenSource();
   s.mount('auth/apps/', 'approle', { config: { max_lease_ttl: 1000 * HOUR_NS } });

@@ -89,6 +89,32 @@ test('a token for another audience, another login or from another issuer is refu
   ]);
 });
 
+test('an ID token needs a key and an algorithm of the issuer, and user info must be about its subject', async () => {
+  const { logIn, issuer, other, key } = await withBrowser({}, { bound_claims: { team: 'blue' } });
+  for (const [path, body, why] of [
+    ['/token', { id_token: await key.sign({ sub: 'ann' }), access_token: 'a' }, /signature/],
+    [
+      '/token',
+      { id_token: await key.sign({}, { alg: 'PS256' }), access_token: 'a' },
+      /unsupported algorithm/,
+    ],
+    ['/userinfo', { sub: 'bob', team: 'blue' }, /team|another subject/],
+  ] as const) {
+    const reply = { status: 200, headers: {}, body: utf8(JSON.stringify(body)) };
+    other.answer = async (question) => (question.url.endsWith(path) ? reply : issuer.answer(question));
+    assert.match(String((await logIn({ sub: 'ann' })).errors), why);
+  }
+});
+
+test('a login that has begun ends with its role, and with the client of the mount', async () => {
+  const { begin, end, issuer, ask, write } = await withBrowser();
+  const [first, second] = [issuer.logIn(await begin(), {}), issuer.logIn(await begin(), {})];
+  await ask('delete', 'auth/oidc/role/staff');
+  assert.match(String((await end(first)).errors), /Role could not be found/);
+  await write('oidc/config', { oidc_discovery_url: issuer.url });
+  assert.match(String((await end(second)).errors), /missing OAuth state/);
+});
+
 test('a token without iat holds until its exp, and from its nbf when it has one', async () => {
   const { logIn, env } = await withBrowser();
   const now = Math.trunc(env.clock.now() / 1000);

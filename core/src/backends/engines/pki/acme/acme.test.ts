@@ -1,6 +1,6 @@
 /** The refusals of ACME, with a client and hosts in memory. tests/proof/hosts/acme.test.ts has a real client. */
 import assert from 'node:assert/strict';
-import { createHmac, X509Certificate } from 'node:crypto';
+import { createHmac, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { acmeWorld, BASE, jws, kindOf } from '../../../../testing/backends/acme.ts';
 import { type AnyJson, HOUR_MS } from '../../../../testing/backends/pki.ts';
@@ -13,6 +13,7 @@ test('every directory certifies the proven name alone, for its own account', asy
     const [ann, bob] = [client(directory), client(directory)];
     const order = await ann.order('a.example.com');
     assert.equal(kindOf(await ann.finalize(order)), 'orderNotReady');
+    assert.equal(kindOf(await ann.post(order.finalize.replace(/finalize$/, 'cert'))), 'orderNotReady');
     assert.equal((await ann.post(await ann.publish(order), {})).status, 'valid');
     await bob.post('new-account', {});
     assert.equal((await bob.finalize(order)).status, 404);
@@ -100,6 +101,37 @@ test('a request needs a fresh nonce, its own URL, the key of its account, and a 
     /signature/,
   );
   assert.equal(kindOf(await ann.post(`${BASE}acme/orders`)), 'accountDoesNotExist');
+});
+
+test('an account needs a strong key of its own, acts only for itself, and loses what it gives up', async () => {
+  const { client, node, clock, write } = await acmeWorld();
+  const [ann, bob, next] = [client(), client(), client()];
+  const order = await ann.order('a.example.com');
+  await ann.post(await ann.publish(order), {});
+  await write('keys/import', {
+    key_name: 'ann',
+    pem_bundle: ann.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  });
+  const request = { key_ref: 'ann', common_name: 'a.example.com', format: 'der' };
+  const { csr } = await write('intermediate/generate/existing', request);
+  assert.match((await ann.post(order.finalize, { csr })).detail, /not match account key/);
+  await ann.post(order.authorizations[0], { status: 'deactivated' });
+  assert.equal(kindOf(await ann.finalize(order)), 'orderNotReady');
+  assert.match((await bob.post('orders')).detail, /needs the 'kid'/);
+  const jwk = generateKeyPairSync('rsa', { modulusLength: 1024 }).publicKey.export({ format: 'jwk' });
+  assert.equal(kindOf(await bob.post('new-account', {}, { jwk, alg: 'RS256' })), 'badPublicKey');
+  await bob.post('new-account', {});
+  assert.equal(kindOf(await bob.post(ann.kid(), { status: 'deactivated' })), 'unauthorized');
+  for (const other of [{ account: ann.kid() }, { oldKey: ann.jwk }]) {
+    const change = { account: bob.kid(), oldKey: bob.jwk, ...other };
+    const inner = next.signed({ url: `${BASE}acme/key-change`, jwk: next.jwk }, change);
+    assert.match((await bob.post('key-change', inner)).detail, /those of the signer/);
+  }
+  const nonce = node.headers()['replay-nonce'];
+  await clock.advance(HOUR_MS);
+  assert.equal(kindOf(await bob.post('orders', undefined, { nonce })), 'badNonce');
+  await write('config/acme', { eab_policy: 'always-required' });
+  assert.equal(kindOf(await bob.post('orders')), 'externalAccountRequired');
 });
 
 test('an external key admits one account to one directory', async () => {

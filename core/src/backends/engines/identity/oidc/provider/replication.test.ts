@@ -10,7 +10,7 @@ import {
   outcome,
   prepare,
 } from '../../../../../testing/backends/oidc-provider.ts';
-import { waitingRestrictions } from '../../../../../testing/put-back.ts';
+import { overwrite, waitingRestrictions } from '../../../../../testing/put-back.ts';
 import { Regions } from '../../../../../testing/regions.ts';
 import { type Node, SeveralNodes } from '../../../../../testing/several-nodes.ts';
 import { DR, PERFORMANCE, Sites } from '../../../../../testing/sites.ts';
@@ -41,6 +41,24 @@ test('a failover that loses the exchange of a code does not revive it; issuer, t
   await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true }));
   assert.equal(outcome(await after.tokens(token, lost)), 'ok');
   assert.match(outcome(await after.exchange(code, app)), /^400 invalid_grant/);
+});
+
+test('the lost deletion of an OIDC or PKI key is not put back once the key is in use', async () => {
+  const { sites, a, b } = await Sites.pair();
+  await prepare(a);
+  await a.write('sys/mounts/pki', { type: 'pki' });
+  const key_ref = (await a.write('pki/keys/generate/internal', { key_type: 'ec' })).text('data.key_id');
+  await sites.part(a, b);
+  const paths = [`${OIDC}/key/fast`, `pki/key/${key_ref}`];
+  for (const path of paths) await a.send('delete', path);
+  await sites.settle(b.operate('promote'));
+  await new Flow(sites, b).client('app');
+  await b.write('pki/root/generate/existing', { common_name: 'Root', key_ref });
+  await sites.rejoin(b, a);
+  for (const path of paths) {
+    await overwrite(b, [path]);
+    assert.equal((await b.read(path)).status, 200, path);
+  }
 });
 
 test('a performance secondary logs users in without its primary, under its own issuer and with its own codes', async () => {
