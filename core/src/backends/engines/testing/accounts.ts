@@ -4,7 +4,7 @@
  */
 
 import { declare } from '@holdfast/api';
-import { text, utf8 } from '../../../base/bytes.ts';
+import { utf8 } from '../../../base/bytes.ts';
 import { uuid } from '../../../base/ids.ts';
 import type { Outside } from '../../../base/outside.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
@@ -108,9 +108,4 @@ export function accountServer(): AccountServer {
   }
 
   return server;
-}
-
-/** Returns the account name in an engine response. */
-export function accountOf(body: Uint8Array): string {
-  return (JSON.parse(text(body)) as { readonly data: { readonly user: string } }).data.user;
 }

@@ -197,7 +197,6 @@ export type Follow = Of<typeof FOLLOW>;
 
 /** The primary's WAL does not continue the secondary's position. Changes follow from the next `check` on. */
 const RESTART = frame(5, 'restart', { keyring: bytes, history: HISTORY });
-export type Restart = Of<typeof RESTART>;
 
 /**
  * Announces which mounts the primary sends from here on: those that pass the paths filter (`filter`) and that the primary has

@@ -1,5 +1,5 @@
 /** The frames with which a primary reads the stored rows of the stranded sets that a secondary keeps. Values stay encrypted. */
-import { frame, key, list, type Of, text } from '../../link/frames/fields.ts';
+import { frame, key, list, text } from '../../link/frames/fields.ts';
 import { ENTRY } from '../../link/frames/ledger-fields.ts';
 
 export const STRANDED_ROWS_MAX = 128;
@@ -14,5 +14,3 @@ export function strandedFrames(request: number, answer: number) {
     frame(answer, 'stranded-answer', { rows: list(STRANDED_ROWS_MAX, ENTRY) }),
   ] as const;
 }
-
-export type StrandedRequest = Of<ReturnType<typeof strandedFrames>[0]>;
