@@ -8,7 +8,13 @@
 import { getFrozenJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { IssuerDeps } from '../tokens/deps.ts';
-import { extendedExpiryUnderGrace, graceAt, tokenGraceEnd } from '../tokens/grace.ts';
+import {
+  type AfterFailover,
+  extendedExpiryUnderGrace,
+  graceAt,
+  tokenAfterFailover,
+  tokenGraceEnd,
+} from '../tokens/grace.ts';
 import { leaseKey, tokenKey } from '../tokens/keys.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { leaseAsAssumed } from './assumed-renewal.ts';
@@ -52,6 +58,21 @@ export async function graceEnd(
   const latest = expireTime + grace.outageMs - reserveMs(expireTime - grace.from);
   const limit = Math.min(maxTtlMs ? issueTime + maxTtlMs : grace.until, tokenExpireTime, latest);
   return extendedExpiryUnderGrace(grace, { renewed, expireTime, limit }, now) ?? assumed;
+}
+
+export async function leaseAfterFailover(
+  tx: ReadTx,
+  stored: Lease,
+  now: number,
+  deps: IssuerDeps,
+): Promise<AfterFailover<Lease>> {
+  if (stored.kind === 'secret')
+    return {
+      assumed: await leaseAsAssumed(tx, stored, now, deps),
+      graceEnd: await graceEnd(tx, stored, now, deps),
+    };
+  const { assumed: token, graceEnd: end } = await tokenAfterFailover(tx, stored.token, now, deps);
+  return { assumed: { ...stored, token, expireTime: token.expireTime ?? stored.expireTime }, graceEnd: end };
 }
 
 /** Like `graceEnd`, for a lease ID. */

@@ -1,3 +1,4 @@
+/** What the token functions need from the layers above them. */
 import type { Env } from '../../base/env.ts';
 import type { BarrierCipher } from '../../storage/barrier/cipher.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -7,16 +8,13 @@ import type { TokenEntry } from './token.ts';
 export type TokenDeps = {
   readonly env: Env;
   readonly cipher: BarrierCipher;
-  /**
-   * The token text that a wrapping JWT stands for (its `jti`), undefined when its signature is not ours.
-   * `wrapping/jwt.ts` has it (`jwtTokenText`); without it a JWT is an unknown token.
-   */
+  /** Returns the token inside a wrapping JWT, or undefined if this cluster did not sign it. If absent, no JWT is a token. */
   readonly jwtTokenText?: (tx: ReadTx, deps: TokenDeps, jwt: string) => Promise<string | undefined>;
-  /** Without it, a failover assumes the renewal of every renewable token and lease. */
+  /** If absent, a renewal is assumed after a failover even where its user or role would refuse it. */
   readonly issuers?: Issuers;
 };
 
-/** What the stored users and roles say about a renewal. No external service is asked. */
+/** Tells whether the user or role that issued a token or lease would refuse its renewal. It reads only storage. */
 export type Issuers = {
   refuseToken(tx: ReadTx, token: TokenEntry): Promise<boolean>;
   refuseLease(tx: ReadTx, mount: MountEntry, internal: Readonly<Record<string, unknown>>): Promise<boolean>;

@@ -11,8 +11,7 @@ import { surveyMemberships } from '../../../model/identity/group-survey.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { chrootField, type Json, type Response } from '../../../model/logical/request.ts';
 import { policyNames } from '../../../model/policy/names.ts';
-import { tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
-import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
+import { tokenAfterFailover } from '../../../model/tokens/grace.ts';
 import { lookupByAccessor, lookupToken, lookupTokenById, tokenNow } from '../../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -52,9 +51,9 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
  */
 async function tokenJson(call: Context, stored: TokenEntry, text: string): Promise<Json> {
   const now = tokenNow(call, stored);
-  const entry = await tokenAsAssumed(call.tx, stored, now, depsOf(call));
+  const { assumed: entry, graceEnd } = await tokenAfterFailover(call.tx, stored, now, depsOf(call));
   // Clients treat a ttl of 0 as a token that never expires.
-  const end = (await tokenGraceEnd(call.tx, entry, now, depsOf(call))) ?? entry.expireTime;
+  const end = graceEnd ?? entry.expireTime;
   const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;
   const lastRenewal = displayTime(entry, 'lastRenewalTime');
   return {

@@ -1,8 +1,8 @@
 /**
  * Exports a service token to Vault or OpenBao (the target), with its accessor, its link to its parent, and its lease. A token
  * whose text the operator has not supplied is exported under a random stand-in text, which no client holds. The text is the
- * secret string that a client presents, and `isGiven` means that the operator supplied it. `tokenAsAssumed` and `tokenGraceEnd`
- * account for renewals that a failover or restore may have lost.
+ * secret string that a client presents, and `isGiven` means that the operator supplied it. `tokenAfterFailover`
+ * accounts for renewals that a failover or restore may have lost.
  */
 import { isObject } from '@holdfast/api/values';
 import { getRole } from '../../../backends/auth/token/role.ts';
@@ -14,9 +14,9 @@ import { type Entity, entityOfToken } from '../../../model/identity/entity.ts';
 import { presentGroups } from '../../../model/identity/login.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { publicType } from '../../../model/mounts/mount.ts';
-import { lastDurationMs, tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
+import { lastDurationMs } from '../../../model/tokens/assumed-renewal.ts';
 import { ROOT_TOKEN } from '../../../model/tokens/create.ts';
-import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
+import { tokenAfterFailover } from '../../../model/tokens/grace.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { durationOf, goTimeOf } from '../../contract/fields.ts';
@@ -94,8 +94,7 @@ export async function putToken(
   if (entry.path === ROOT_TOKEN.path && entry.expireTime === undefined) return;
   const path = relativeTo(namespace, entry.path);
   const leaseId = tokenLeaseId(path, name, namespace);
-  const assumed = await tokenAsAssumed(item.tx, entry, item.now);
-  const graceEnd = await tokenGraceEnd(item.tx, entry, item.now);
+  const { assumed, graceEnd } = await tokenAfterFailover(item.tx, entry, item.now);
   item.put(`/${prefix}${LEASES}${leaseId}`, {
     lease_id: leaseId,
     client_token: text,

@@ -9,16 +9,12 @@ import { relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339, secondsLeft } from '../../../base/time.ts';
-import { leaseAsAssumed } from '../../../model/leases/assumed-renewal.ts';
-import { graceEnd } from '../../../model/leases/grace.ts';
+import { leaseAfterFailover } from '../../../model/leases/grace.ts';
 import { getLease, isRetained, type Lease, renewalRefusal } from '../../../model/leases/lease.ts';
 import { listLeases } from '../../../model/leases/list.ts';
 import { storedLeaseId } from '../../../model/leases/resolve-id.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
-import { tokenAsAssumed } from '../../../model/tokens/assumed-renewal.ts';
-import type { TokenDeps } from '../../../model/tokens/deps.ts';
-import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 
 async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
@@ -28,8 +24,7 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
   const stored = await getLease(context.tx, deps, await storedLeaseId(context.tx, id));
   if (stored === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
-  const lease = await asAssumed(context.tx, stored, now, deps);
-  const end = await graceEnd(context.tx, stored, now, deps);
+  const { assumed: lease, graceEnd: end } = await leaseAfterFailover(context.tx, stored, now, deps);
   const grace = end === lease.expireTime ? undefined : end;
   const error = lease.kind === 'secret' ? lease.revokeError : undefined;
   return {
@@ -43,16 +38,6 @@ async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Res
       ...(error !== undefined && { revoke_error: error }),
     },
   };
-}
-
-/**
- * Returns the lease as it is treated after a failover, when the new primary assumes that a renewal was lost and extends the
- * expiry accordingly.
- */
-async function asAssumed(tx: ReadTx, lease: Lease, now: number, deps: TokenDeps): Promise<Lease> {
-  if (lease.kind === 'secret') return leaseAsAssumed(tx, lease, now, deps);
-  const token = await tokenAsAssumed(tx, lease.token, now, deps);
-  return { ...lease, token, expireTime: token.expireTime ?? lease.expireTime };
 }
 
 function shownTimes(lease: Lease) {
