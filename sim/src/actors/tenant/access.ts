@@ -61,7 +61,7 @@ export class Passwords {
           : undefined;
       },
     });
-    if (done.ok && done.fact !== undefined) tokens.adopt(done.body, done.fact);
+    if (done.ok && done.fact !== undefined) tokens.adopt(done.body, done.fact, this.#changes);
   }
 
   /** Records a change, which revokes the password that was in force. */

@@ -25,6 +25,8 @@ type Token = {
   /** Revocations of this token alone, which leave its children valid. */
   readonly orphaned: Fact[];
   readonly hole: Event<string>[];
+  /** For the token of a login, the changes of its user's password. A rejoin ends the logins with one that a lost write replaced. */
+  readonly passwords: readonly Event<unknown>[];
 };
 
 const TOKEN_ROW = /^local\/token\/id\//;
@@ -40,10 +42,9 @@ function alive(token: Token, held: Held): boolean {
 }
 
 /** Whether a lost write may have ended the token. A rejoin applies it, at a moment that a client cannot know. */
-function mayHaveEnded({ revoked, orphaned, spent, parent }: Token, held: Held): boolean {
-  return (
-    ![...revoked, ...orphaned, ...spent].every(held) || (parent !== undefined && mayHaveEnded(parent, held))
-  );
+function mayHaveEnded({ revoked, orphaned, spent, passwords, parent }: Token, held: Held): boolean {
+  const endings = [...revoked, ...orphaned, ...spent, ...passwords.map(({ fact }) => fact)];
+  return !endings.every(held) || (parent !== undefined && mayHaveEnded(parent, held));
 }
 
 export class Tokens {
@@ -89,9 +90,9 @@ export class Tokens {
   }
 
   /** Takes over the token of a login. */
-  adopt(body: Json, fact: Fact): void {
+  adopt(body: Json, fact: Fact, passwords: Token['passwords']): void {
     const auth = body['auth'] as { client_token: string; accessor: string };
-    this.#add(auth, fact, undefined, 0);
+    this.#add(auth, fact, undefined, 0, passwords);
   }
 
   async #make(tenant: Tenant, parent: Token | undefined): Promise<void> {
@@ -118,11 +119,12 @@ export class Tokens {
     made: Fact,
     parent: Token | undefined,
     uses: number,
+    passwords: Token['passwords'] = [],
   ): void {
     const id = keyIn(made, TOKEN_ROW)?.slice('local/token/id/'.length) ?? '';
     const { client_token: text, accessor } = auth;
     const fresh = { spent: [], revoked: [], orphaned: [], hole: [] };
-    this.#tokens.push({ text, accessor, id, made, parent, uses, ...fresh });
+    this.#tokens.push({ text, accessor, id, made, parent, uses, passwords, ...fresh });
     if (this.#tokens.length > KEPT_TOKENS) this.#tokens.shift();
   }
 
