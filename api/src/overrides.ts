@@ -16,7 +16,7 @@ export const OVERRIDES = {
   keepKeys:
     'Overrides the refusal of a point before a rekey of this cluster, and keeps the current key shares. It excludes force. Risk: none beyond the restore itself.',
   reviveCredentials:
-    'Overrides the rule that a revocation only moves forward, in order to undo a mass revocation. Risk: every token, password, secret ID, certificate and group membership of the restore point works again, also those that have leaked.',
+    'Overrides the rule that a revocation only moves forward, in order to undo a mass revocation. Risk: every token, password, secret ID, certificate and group membership of the restore point works again, also those that have leaked, and a plugin loses its later keys.',
   reviveLogins:
     'Overrides the rule that deleted users, entities and certificate logins, and removed aliases and group members, stay so. Risk: people who have left get their access back.',
   replaceOriginal:

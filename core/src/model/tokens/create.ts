@@ -9,6 +9,7 @@ import { badRequest } from '../../base/refusal.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { sealBatch } from './batch.ts';
+import { creatorsBelow } from './creators.ts';
 import type { TokenDeps } from './deps.ts';
 import {
   accessorKey,
@@ -23,9 +24,6 @@ import { ancestors } from './lookup.ts';
 import { sanitizePolicies } from './policies.ts';
 import type { TokenEntry } from './token.ts';
 import { ensureTokenId, newServiceText, RANDOM_LENGTH } from './token-text.ts';
-
-/** An orphan records this many of its nearest creators, and as many of its earliest. */
-const CREATORS_MAX = 8;
 
 export type TokenSpec = {
   readonly type: 'service' | 'batch';
@@ -131,7 +129,8 @@ export async function createToken(
     accessor: withNamespaceSuffix(base62(deps.env.entropy, RANDOM_LENGTH), namespace),
     renewable: spec.renewable && expires,
     numUses: spec.numUses,
-    ...(spec.parent === '' && spec.creator && { creators: await creatorsOf(tx, spec.creator, now) }),
+    ...(spec.parent === '' &&
+      spec.creator && { internal: { creators: await creatorsBelow(tx, spec.creator, now) } }),
     ...(spec.mountUuid !== undefined && { mountUuid: spec.mountUuid }),
     ...(spec.internal !== undefined && { internal: spec.internal }),
   };
@@ -146,17 +145,6 @@ export async function createToken(
     if (entry.policies.includes('root')) metrics.increment('vault.token.create_root');
   });
   return { text, entry };
-}
-
-async function creatorsOf(tx: ReadTx, creator: TokenEntry, now: number): Promise<Record<string, number>> {
-  const all: (readonly [string, number])[] = [];
-  let time = now;
-  for (let one: TokenEntry | undefined = creator; one !== undefined;) {
-    all.push([one.id, time], ...Object.entries(one.creators ?? {}));
-    time = one.creationTime;
-    one = one.parent === '' ? undefined : await getFrozenJson<TokenEntry>(tx, tokenKey(one.parent));
-  }
-  return Object.fromEntries([...all.slice(0, CREATORS_MAX), ...all.slice(-CREATORS_MAX)]);
 }
 
 /** Writes all rows of a new service token. */

@@ -13,6 +13,7 @@ import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { liveChain } from '../namespaces/registry.ts';
 import { openBatch } from './batch.ts';
+import type { Creators } from './creators.ts';
 import type { IssuerDeps, TokenDeps } from './deps.ts';
 import { tokenGraceEnd } from './grace.ts';
 import { openImportedBatch } from './imported/batch.ts';
@@ -26,6 +27,8 @@ import { isBatchText, isJwt, tokenIdOf } from './token-text.ts';
 export type RevokedToken = {
   /** `die`: the children are already invalid, because their parent is missing. `orphan`: they stay valid without it. */
   readonly children: 'die' | 'orphan';
+  /** For the children that become orphans. Each has its own time for the revoked token. */
+  readonly creators?: Creators;
 };
 
 type ClockDeps = IssuerDeps & { readonly env: Pick<TokenDeps['env'], 'clock'> };

@@ -12,6 +12,7 @@ import { stopwatch } from '../../base/stopwatch.ts';
 import { getFrozenJson, getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { scanOnce } from '../../storage/barrier/listing.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { creatorsBelow } from './creators.ts';
 import type { TokenDeps } from './deps.ts';
 import {
   accessorKey,
@@ -32,6 +33,7 @@ import { isWrappingToken, type TokenEntry } from './token.ts';
 
 /** The most rows that revoking one token touches: id, accessor, parent index, lease, expiry, revoked note. */
 const ROWS_OF_A_TOKEN = 6;
+const WITH_CHILDREN: RevokedToken = { children: 'die' };
 
 export type CleanupResult = { readonly rows: number; readonly done: boolean };
 
@@ -59,7 +61,7 @@ export function revokeEntry(
   inlineRowsMax: number,
 ): Promise<void> {
   timeRevocation(tx, deps, 'vault.token.revoke-tree');
-  return revokeOne(tx, entry, 'die', inlineRowsMax);
+  return revokeOne(tx, entry, WITH_CHILDREN, inlineRowsMax);
 }
 
 /** Revokes the token alone; its children become orphans. False when there was no such token. */
@@ -67,13 +69,14 @@ export async function revokeOrphan(tx: Tx, deps: TokenDeps, id: string): Promise
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   if (entry === undefined) return false;
   timeRevocation(tx, deps, 'vault.token.revoke');
-  await revokeOne(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);
+  const creators = await creatorsBelow(tx, entry, deps.env.clock.now());
+  await revokeOne(tx, entry, { children: 'orphan', creators }, REVOCATION_INLINE_ROWS_MAX);
   return true;
 }
 
 /** Revokes a token after its last use, and leaves its cubbyhole for the current request to read. */
 export async function revokeSpent(tx: Tx, entry: TokenEntry): Promise<void> {
-  await revokeOne(tx, entry, 'die', 0);
+  await revokeOne(tx, entry, WITH_CHILDREN, 0);
 }
 
 /** Storage ids of revoked tokens that still have something to clean. */
@@ -109,10 +112,9 @@ function timeRevocation(tx: Tx, { env }: TokenDeps, name: string): void {
 async function revokeOne(
   tx: Tx,
   entry: TokenEntry,
-  children: RevokedToken['children'],
+  note: RevokedToken,
   inlineRowsMax: number,
 ): Promise<void> {
-  const note: RevokedToken = { children };
   const nothingLeft = inlineRowsMax > 0 && (await cleanInline(tx, entry, note, inlineRowsMax));
   deleteTokenRows(tx, entry);
   if (!nothingLeft) putJson(tx, revokedKey(entry.id), note);
@@ -158,10 +160,11 @@ async function cleanChildren(
   for (const child of children) {
     if (child === undefined) continue;
     if (note.children === 'orphan') {
-      putJson(tx, tokenKey(child.id), { ...child, parent: '', creators: { [id]: child.creationTime } });
+      const creators = { ...note.creators, [id]: child.creationTime };
+      putJson(tx, tokenKey(child.id), { ...child, parent: '', internal: { creators } });
     } else {
       // The child's own children, leases and cubbyhole are later steps under its own note.
-      await revokeOne(tx, child, 'die', 0);
+      await revokeOne(tx, child, WITH_CHILDREN, 0);
       rows += ROWS_OF_A_TOKEN - 2;
     }
   }

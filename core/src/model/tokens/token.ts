@@ -9,11 +9,6 @@ export type TokenEntry = Migrated & {
   readonly accessor: string;
   /** Storage id of the parent, '' for orphans. */
   readonly parent: string;
-  /**
-   * For an orphan: the storage ids of the tokens that it descends from, each with the time at which that one created the next. A
-   * rejoin uses them to end what a revived token has created.
-   */
-  readonly creators?: Readonly<Record<string, number>>;
   readonly policies: readonly string[];
   /** The namespace of the token's policies and entity. Absent in the root namespace. */
   readonly namespace?: Namespace | undefined;

@@ -100,7 +100,7 @@ export type ReplicationDeps = SkeletonDeps & {
 /** Writes to the restored data what a restore in place does not undo. No role runs meanwhile. */
 export type Keep = () => Promise<{
   readonly warnings: readonly string[];
-  readonly hasUnreadSet: boolean;
+  readonly hasUnread: boolean;
 }>;
 
 /** `point` is the last WAL entry of the restored data. */

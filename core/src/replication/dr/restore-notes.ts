@@ -30,8 +30,8 @@ export type UnreportedRestore = {
   readonly stranded?: string | undefined;
   /** In place: the later revocations were undone too. */
   readonly revivesCredentials?: boolean | undefined;
-  /** In place: a stranded set could not be read, so its revocations were not kept. */
-  readonly hasUnreadSet?: boolean | undefined;
+  /** In place: a stranded set or a part of the WAL could not be read, so its revocations were not kept. */
+  readonly hasUnread?: boolean | undefined;
   /** For another cluster's data: what `unresolvedIn` found in the snapshot. */
   readonly unresolved?: number | undefined;
 };

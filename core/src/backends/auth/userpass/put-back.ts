@@ -89,7 +89,11 @@ async function restrictions(at: PutBackContext, rows: LostRows): Promise<readonl
     // A user who was deleted and created again, or changed elsewhere, may be another person, who must not get the rights of the first.
     const narrow = isDisplaced || (wasDeleted && !isWider) ? disable : change({ passwordHash, passwordTime });
     found.push({ kind: 'password', isCredential: true, narrow });
-  } else if (isDoubtful && here.passwordHash !== passwordHash)
+  } else if (
+    here.passwordHash !== passwordHash &&
+    (isDoubtful || (passwordTime ?? 0) > (here.passwordTime ?? 0))
+  )
+    // The lost password may be the later one, which only an operator can decide.
     found.push({ kind: 'password', isCredential: true });
   if (isWider) return found;
   const narrows = untouched && (await roleOnlyNarrows(at, { token: here.token }, { token: lost.token }));

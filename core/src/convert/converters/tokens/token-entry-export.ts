@@ -18,7 +18,6 @@ export function entryFieldsOf(token: TokenEntry): Json {
     type: () => ({ type: SERVICE_TYPE }),
     id: { omitted: 'the target has the text' },
     parent: { omitted: 'the target has the text' },
-    creators: { omitted: 'only a rejoin reads them' },
     accessor: 'accessor',
     policies: 'policies',
     namespace: { omitted: 'it is stored there' },

@@ -386,7 +386,7 @@ async function restoreInPlace(
       // These writes follow the link, so that a later restore or recovery finds them in the history.
       const kept = await options.keep?.();
       notes = kept?.warnings ?? [];
-      const note = unreportedNote({ ...unreported, hasUnreadSet: kept?.hasUnreadSet });
+      const note = unreportedNote({ ...unreported, hasUnread: kept?.hasUnread });
       await stagedBarrier.transact((tx) => {
         tx.put(note.key, note.value);
         putRestoreLink(tx, { ...link, keptTo: staged.ledger.head().index });

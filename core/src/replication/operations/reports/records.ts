@@ -69,7 +69,7 @@ export function recordOfRestore(restore: UnreportedRestore, self: Peer, software
       'Revocations',
       revivesCredentials
         ? 'those after the restore point were undone'
-        : `those after the restore point were kept${restore.hasUnreadSet ? ', except any in a stranded set that could not be read' : ''}`,
+        : `those after the restore point were kept${restore.hasUnread ? ', except any in writes that could not be read' : ''}`,
     ],
   ];
   const rows = [

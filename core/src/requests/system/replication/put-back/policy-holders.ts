@@ -46,6 +46,7 @@ export class PolicyHolders {
   readonly #pace: Pace;
   readonly #grants = new Map<string, readonly Grant[] | undefined>();
   readonly #namespaces = new Map<string, Namespace | undefined>();
+  readonly #byEntity = new Map<string, Promise<Policies>>();
   #pairs: readonly Pair[] | undefined;
   /** Somebody is in more groups of other namespaces than a survey reads. */
   #isIncomplete = false;
@@ -150,7 +151,9 @@ export class PolicyHolders {
   }
 
   async #ofEntity(tx: Tx, entity: Entity | undefined): Promise<Policies> {
-    return entity ? this.#withForeign(tx, await identityOf(tx, entity)) : [];
+    if (entity === undefined) return [];
+    const survey = async () => this.#withForeign(tx, await identityOf(tx, entity));
+    return this.#byEntity.getOrInsertComputed(`${namespaceId(tx.namespace)}/${entity.id}`, survey);
   }
 
   /** The policies of an identity, and those of its groups in other namespaces. */

@@ -451,6 +451,18 @@ test('a disabled mount and a deleted group return, without what was revoked in t
   );
 });
 
+test('the response and the report say when the revocations in a disabled mount are unknown', async () => {
+  const site = await single();
+  await site.enable('userpass');
+  const past = await site.snapshot();
+  await site.remove('sys/auth/userpass');
+  await dropWal(site.a);
+  assert.match(await site.restore(past), /Repeat the revocations/);
+  await site.world.env.clock.advance(5000);
+  const id = (await site.read(`${DR}/reports`)).text('data.all.0.report_id');
+  assert.match((await site.read(`${DR}/reports/${id}`)).text('data.text'), /were kept, except/);
+});
+
 test('a new user of a deleted name does not get the rights of the former', async () => {
   const site = await single();
   const { path, login, policies } = await user(site);

@@ -21,7 +21,7 @@ import type { Core } from '../../../kernel/core.ts';
 import { readsOf } from '../../recovery/comparison.ts';
 import { LaterWrites, trackingKeyOf } from '../../recovery/later-writes.ts';
 import { differingKeys } from './differences.ts';
-import { keepInMounts, mountsWithRules } from './mounts.ts';
+import { HISTORY_UNREAD, keepInMounts, mountsWithRules } from './mounts.ts';
 import { keepOversight } from './oversight.ts';
 import type { Restoring } from './restoring.ts';
 import { keepNarrowedSets, keepRevocations } from './revocations.ts';
@@ -89,7 +89,10 @@ export async function prepareKeeping(
     }
     if (isReadOnly) await restored.transact(async (tx) => restored.followSet(tx));
     if (revivesCredentials) warnings.add(REVIVED);
-    return { warnings: [...warnings], hasUnreadSet: warnings.has(STRANDED_UNREAD) };
+    return {
+      warnings: [...warnings],
+      hasUnread: warnings.has(STRANDED_UNREAD) || warnings.has(HISTORY_UNREAD),
+    };
   };
 }
 

@@ -42,6 +42,10 @@ type Pair = {
 type Writes = ReadonlyMap<string, readonly LaterWrite[]>;
 
 const STRANDED = 'They are in the stranded set: see "holdfast operator dr put-back".';
+const OF_PLUGIN =
+  'keeps its last state, because any write of its plugin may be a revocation. To read its earlier data, restore on a spare server.';
+export const HISTORY_UNREAD =
+  'A part of the history since the restore point is unknown. Repeat the revocations in the mounts that this restore has brought back.';
 const allowed = async () => true;
 /** A restore is not limited by the caller's policies. */
 const RIGHTS = { maySee: allowed, mayWrite: allowed, mayRecover: allowed, isForbidden: async () => false };
@@ -82,15 +86,15 @@ export async function keepInMounts(restoring: Restoring, restored: readonly Moun
     await keepKeys(restoring, pair, writes);
     if (!restoring.revives) {
       const isKept = await applyRules(restoring, pair, writes, (family) => !family.holdsKeys);
-      const path = mountRequestPath(past);
-      if (isKept && past.plugin)
-        warn(`${path} keeps its last state, because any write of its plugin may be a revocation.`);
+      if (isKept && past.plugin) warn(`${mountRequestPath(past)} ${OF_PLUGIN}`);
+      if (now === undefined && restoring.history === undefined) warn(HISTORY_UNREAD);
       hasRevoked ||= isKept;
     }
   }
   for (const now of later.values()) {
-    if (!holdsKeys(core, now, keysOf(now))) continue;
     const path = mountRequestPath(now);
+    if (now.plugin) warn(`The later mount ${path} is gone, with any keys of its plugin. ${STRANDED}`);
+    if (!holdsKeys(core, now, keysOf(now))) continue;
     const namesake = restored.find((one) => one.type === 'transit' && mountRequestPath(one) === path);
     // A transit key can hold the versions of another key of its name, so the later mount's ciphertexts decrypt at their path.
     const pair = namesake && now.type === 'transit' && { past: namesake, now, differing: keysOf(now) };

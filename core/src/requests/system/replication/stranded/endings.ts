@@ -41,6 +41,8 @@ export class Endings {
   readonly #deps: TokenDeps;
   /** By the ID of a token, or of a secret's lease. */
   readonly #endings = new Map<string, Ending>();
+  /** The parents of the tokens that have ended, which this cluster may no longer have either. */
+  readonly #parents = new Map<string, string>();
   /** Tokens that were revoked without their children. */
   readonly #orphaning = new Set<string>();
   /**
@@ -74,6 +76,7 @@ export class Endings {
       if (key.startsWith(PARENT_PREFIX)) {
         const [parent = '', child = ''] = key.slice(PARENT_PREFIX.length).split('/');
         if (written.has(tokenKey(child))) this.#orphaning.add(parent);
+        else this.#parents.set(child, parent);
       } else if (key.startsWith(LEASE_EXPIRES_PREFIX)) {
         const { id, expireTime } = dueLeaseAt(key);
         const how = expireTime > time ? 'revoked' : 'expired';
@@ -163,7 +166,7 @@ export class Endings {
     for (let id = tokenId, depth = 0; id !== '' && depth <= TOKEN_DEPTH_MAX; depth++) {
       const ending = this.#endings.get(id);
       if (ending?.how === 'expired' && ending.time <= time) return true;
-      id = (await getJson<TokenEntry>(tx, tokenKey(id)))?.parent ?? '';
+      id = (await getJson<TokenEntry>(tx, tokenKey(id)))?.parent ?? this.#parents.get(id) ?? '';
     }
     return false;
   }

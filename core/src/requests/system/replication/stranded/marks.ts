@@ -35,6 +35,11 @@ export function markKey(
   return `${MARKS_PREFIX}${set.id}/${toHex(env.crypto.sha256(utf8(hashed))).slice(0, DIGITS)}`;
 }
 
+/** Returns the folder with a mark for each login that a set has ended, named by its token's storage id. */
+export function loginsFolder(set: StrandedSet): string {
+  return `${MARKS_PREFIX}${set.id}/login/`;
+}
+
 /** Returns the key that records that the restrictions of a set were applied. Its value is `REVIVED` or empty. */
 export function narrowedKey(set: StrandedSet): string {
   return `${NARROWED[strandedKindOf(set)]}${set.id}/${set.from}`;

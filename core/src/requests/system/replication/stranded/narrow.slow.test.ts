@@ -158,6 +158,22 @@ test('a replaced password ends with its logins, and what this cluster has decide
   for (const name of ['edited', 'left']) assert.equal((await b.read(user(name))).at('data.token_ttl'), 600);
 });
 
+test("a password that the former primary set after this cluster's holds back the set until one is chosen", async () => {
+  const { sites, a, b, clock } = await Sites.pair();
+  await a.write('sys/auth/people', { type: 'userpass' });
+  await a.write('auth/people/users/ann', hashOf('a'));
+  await sites.part(a, b);
+  await sites.settle(b.operate('promote'));
+  await b.write('auth/people/users/ann', hashOf('b'));
+  await clock.advance(5000);
+  await a.write('auth/people/users/ann', hashOf('c'));
+  await rejoin(sites, b, a);
+  assert.match((await drop(sites, a)).text('errors'), /password at auth\/people\/users\/ann/);
+  await b.write('auth/people/users/ann', hashOf('d'));
+  assert.deepEqual((await b.read(`${DR}/put-back`)).at('data.sets.0.unapplied_revocations'), []);
+  assert.equal((await drop(sites, a)).status, 204);
+});
+
 test('logins with a destroyed secret ID or a deleted role end, but not the repetition of a lost login', async () => {
   const { sites, a, b, clock } = await Sites.pair();
   await a.write('sys/auth/apps', { type: 'approle' });
@@ -467,7 +483,11 @@ test('the orphans that descend from a revived token or login end, also without t
   await a.write('auth/apps/role/app/custom-secret-id', login);
   const orphanOf = (site: Site, creator: string) => tokenOf(site, { no_parent: true }, creator);
   const [revoked, leaving, parent] = [await tokenOf(a), await tokenOf(a), await tokenOf(a)];
-  const expiring = await tokenOf(a, { ttl: '20s', policies: ['admin'] });
+  const expiring = await tokenOf(
+    a,
+    { ttl: '1h' },
+    await tokenOf(a, { ttl: '20s', policies: ['admin', 'default'] }),
+  );
   const [earlier, child] = [await orphanOf(a, revoked), await tokenOf(a, {}, parent)];
   await clock.advance(1000);
   await sites.part(a, b);
@@ -481,20 +501,22 @@ test('the orphans that descend from a revived token or login end, also without t
     last = await orphanOf(b, creator);
     await b.write('auth/token/revoke-self', {}, creator);
   }
+  const middle = await tokenOf(b, {}, revoked);
   const ended = [
+    await tokenOf(b, {}, middle),
     last,
     await tokenOf(b, {}, last),
     await tokenOf(b, {}, leaving),
     await orphanOf(b, (await b.write('auth/apps/login', login)).text('auth.client_token')),
   ];
-  await b.write('auth/token/revoke-orphan', { token: leaving });
+  for (const token of [leaving, middle]) await b.write('auth/token/revoke-orphan', { token });
   const staying = [earlier];
   for (const creator of [earlier, child, expiring]) staying.push(await orphanOf(b, creator));
   await clock.advance(25_000);
   const living = (tokens: string[]) => Promise.all(tokens.map((token) => lives(b, token)));
-  assert.deepEqual(await living(ended), [true, true, true, true]);
+  assert.deepEqual(await living(ended), [true, true, true, true, true]);
   await rejoin(sites, b, a);
-  assert.deepEqual(await living(ended), [false, false, false, false]);
+  assert.deepEqual(await living(ended), [false, false, false, false, false]);
   assert.deepEqual(await living(staying), [true, true, true, true]);
 });
 

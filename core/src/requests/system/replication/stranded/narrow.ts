@@ -17,7 +17,7 @@ import { type Finding, restrictionsIn } from '../put-back/restrictions.ts';
 import { governsLogin, policyOf } from '../put-back/revived-access.ts';
 import { inBatches } from './apply.ts';
 import { keyOfOwner } from './lost-changes.ts';
-import { revivedLogins, revokeOrphansOf } from './revived-logins.ts';
+import { revivedLogins, revokeOrphans } from './revived-logins.ts';
 
 export type Narrowed = {
   readonly applied: readonly Finding[];
@@ -32,6 +32,7 @@ export async function applyRestrictions(
   stranded: LocatedStrandedSet,
   signal?: Signal,
 ): Promise<Narrowed> {
+  const { set } = stranded;
   const { noted, grants, revokedSince } = await restrictionsIn(
     core,
     stranded,
@@ -40,7 +41,7 @@ export async function applyRestrictions(
   const needed = await policiesOfWaiting(core, noted);
   const chosen = noted.filter((finding) => finding.narrows && !deletesOneOf(needed, finding));
   // The logins are identified by comparing the credentials, so they go first. The second pass gets those made meanwhile.
-  const revokeLogins = await revivedLogins(core, grants, chosen);
+  const revokeLogins = await revivedLogins(core, set, grants, chosen);
   const early = await revokeLogins();
   const apply = (findings: readonly Finding[]) =>
     inBatches(core.env, [...Map.groupBy(findings, ({ source }) => source).values()], (ofWrite) => {
@@ -54,14 +55,13 @@ export async function applyRestrictions(
     ...(await apply(chosen.filter((one) => !isLast(one)))),
     ...(await apply(chosen.filter(isLast))),
   ];
-  const logins = [...early, ...(chosen.length > 0 ? await revokeLogins() : [])];
-  for (const id of logins) revokedSince.set(id, 0);
+  const late = chosen.length > 0 ? await revokeLogins() : 0;
   // The tokens of restored data are older than its revocations.
-  const orphans = stranded.set.cause === 'restore' ? 0 : await revokeOrphansOf(core, revokedSince);
+  const orphans = set.cause === 'restore' ? 0 : await revokeOrphans(core, set, revokedSince, signal);
   return {
     applied: outcomes.flatMap(({ applied }) => applied),
     failed: outcomes.flatMap(({ failed }) => failed),
-    logins: logins.length + orphans,
+    logins: early + late + orphans,
   };
 }
 
