@@ -20,8 +20,7 @@ import {
 import { runJobs } from '../../../requests/kernel/testing/mounts.ts';
 import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
 import { tokenRoutes } from '../token/routes.ts';
-import { certBackend } from './backend.ts';
-import { certRoutes } from './routes.ts';
+import { certBackend, certRoutes } from './backend.ts';
 
 const PATH = 'auth/cert';
 
