@@ -126,7 +126,7 @@ test('role, version and clock of the server that answers', async () => {
     [{}, { mode: 'secondary' }, /^stop role: .*DR secondary/],
     [{}, { fenced: {} }, /^stop role: .*replaced/],
     [{}, { epoch: undefined }, /^stop version: .*not a Holdfast/],
-    [{}, { protocol_version: undefined }, /^warn version: .*earlier/],
+    [{}, { protocol_version: undefined }, /^stop version: .*before 0.5.0/],
     [{}, { protocol_version: PROTOCOL_VERSION + 2 }, /^stop version/],
     [{ server_time_utc: Date.now() / 1000 - 30 }, {}, /^warn clock: .*behind/],
     [{ server_time_utc: Date.now() / 1000 + 3600 }, {}, /^stop clock: .*ahead/],

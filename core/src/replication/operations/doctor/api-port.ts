@@ -201,9 +201,9 @@ function versionOf(status: Json, own: number): Finding {
     );
   if (level === own) return go(`Both sides speak replication protocol ${own}.`);
   if (typeof level !== 'number' || level < own)
-    return warn(
-      'The primary runs an earlier release. This server can follow it.',
-      'Upgrade the primary next.',
+    return stop(
+      'The primary runs a release before 0.5.0, which this server does not follow.',
+      'Upgrade the primary to 0.5.0 or later first.',
     );
   const finding = level > own + 1 ? stop : warn;
   return finding(

@@ -56,8 +56,7 @@ function rowOf(peer: string, silentMs: number, roundTripMs: number, load: LinkLo
 }
 
 function findingOf(roundTrip: string, load: LinkLoad | undefined): Finding {
-  if (load === undefined)
-    return go(`${roundTrip} The throughput is unknown: the peer runs an earlier release.`);
+  if (load === undefined) return go(`${roundTrip} The throughput is not known yet.`);
   const { writeRate, capacity, isSaturated } = load;
   const writes = `the primary writes ${rateText(writeRate)}`;
   if (capacity === undefined)
