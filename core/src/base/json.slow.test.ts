@@ -9,7 +9,7 @@ import {
   parseJsonExact,
   readJsonBody,
 } from './json.ts';
-import { Refusal } from './refusal.ts';
+import { isRefusal } from './testing/refusal.ts';
 
 const parse = (source: string, limits = JSON_BODY_LIMITS) => parseJsonBody(utf8(source), limits);
 
@@ -20,11 +20,7 @@ function refused(
   limits = JSON_BODY_LIMITS,
 ): void {
   const bytes = typeof source === 'string' ? utf8(source) : source;
-  assert.throws(
-    () => parseJsonBody(bytes, limits),
-    (error: unknown) => error instanceof Refusal && error.status === status && message.test(error.message),
-    String(source).slice(0, 80),
-  );
+  assert.throws(() => parseJsonBody(bytes, limits), isRefusal(status, message), String(source).slice(0, 80));
 }
 
 test('reads what JSON.parse reads, and refuses what it refuses', () => {

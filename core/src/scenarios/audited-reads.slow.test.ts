@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { untilIdle } from '../base/testing/env.ts';
+import { testDevice } from '../model/audit/testing/device.ts';
 import type { Json } from '../model/logical/request.ts';
 import { stage } from '../testing/stage.ts';
 
@@ -15,7 +16,7 @@ async function audited() {
     return held.promise;
   };
   const world = await stage({
-    openAuditDevice: async () => ({ write, reopen: async () => {}, close: async () => {} }),
+    openAuditDevice: async () => testDevice(write),
   });
   await world.call('update', 'sys/mounts/kv', { type: 'kv' });
   await world.call('update', 'kv/a', { password: 'hunter2' });

@@ -117,24 +117,12 @@ function probe(node: Awaited<ReturnType<typeof systemNode>>) {
       return 'operation-token';
     },
   };
-  const audit: Partial<Core['audit']> = {
-    request: async () => undefined,
-    response: async () => undefined,
-    refusal: async () => undefined,
-    omitsRefusal: () => false,
-    localRecord: async () => undefined,
-    devices: () => [],
-    isFailing: () => false,
-    test: async () => undefined,
-    takesAtOnce: () => false,
-    writeRelayed: async () => false,
-  };
   const core: Core = {
     ...node.core,
     routes: PROBES,
-    // The pipeline uses only these parts of them.
+    // The pipeline uses only these parts of it.
     replication: replication as Core['replication'],
-    audit: audit as Core['audit'],
+    audit: { ...node.core.audit, takesAtOnce: () => false },
   };
   const handle = createPipeline({
     core,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { testDevice } from '../model/audit/testing/device.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
@@ -267,12 +268,7 @@ describe('who gets an event', () => {
   test('a subscription is audited', async () => {
     const { world, a, listen } = await setUp();
     const lines: string[] = [];
-    const nothing = async () => undefined;
-    world.openAuditDevice = async () => ({
-      write: async (line) => void lines.push(line),
-      reopen: nothing,
-      close: nothing,
-    });
+    world.openAuditDevice = async () => testDevice(async (line) => void lines.push(line));
     await a.write('sys/audit/log', { type: 'file', options: { file_path: 'log' } });
     await listen();
     const own = lines.filter((line) => line.includes('sys/events/subscribe/kv*'));

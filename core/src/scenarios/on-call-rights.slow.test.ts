@@ -9,18 +9,14 @@ import {
   ON_CALL_POLICY,
   ON_CALL_ROLE,
 } from '@holdfast/api/operator-policies';
+import { testDevice } from '../model/audit/testing/device.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import { DR, Sites } from '../testing/sites.ts';
 
 async function deployment() {
   const sites = new Sites();
   const lines: string[] = [];
-  const nothing = async () => undefined;
-  sites.openAuditDevice = async () => ({
-    write: async (line) => void lines.push(line),
-    reopen: nothing,
-    close: nothing,
-  });
+  sites.openAuditDevice = async () => testDevice(async (line) => void lines.push(line));
   const { a, b } = await Sites.pair({}, sites);
   await a.send('delete', 'sys/mounts/accounts');
   await a.write('sys/audit/file', { type: 'file', options: { file_path: 'audit.log' } });

@@ -5,6 +5,7 @@ import type { PluginAuth, PluginHost, PluginReply, PluginRequest } from '../base
 import { unreachableOutside } from '../base/testing/outside.ts';
 import { MemoryPlugins } from '../base/testing/plugins.ts';
 import { certify } from '../base/x509/testing/authority.ts';
+import { testDevice } from '../model/audit/testing/device.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import type { SafetySettings } from '../replication/dr/safety/settings.ts';
@@ -40,12 +41,7 @@ async function world(t: TestContext, safety?: Partial<SafetySettings>, config: S
   sites.outside = { ...sites.outside, plugins };
   sites.workers = { count: 1 };
   const lines: string[] = [];
-  const idle = async () => undefined;
-  sites.openAuditDevice = async () => ({
-    write: async (line) => void lines.push(line),
-    reopen: idle,
-    close: idle,
-  });
+  sites.openAuditDevice = async () => testDevice(async (line) => void lines.push(line));
   const { a, b } = safety ? await Sites.pair(safety, sites) : { a: await sites.add('a'), b: undefined };
   t.after(() => sites.settle(Promise.all([a.vault.close(), b?.vault.close()])));
   const calls: PluginRequest[] = [];

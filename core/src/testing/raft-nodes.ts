@@ -20,6 +20,7 @@ import type { Json } from '../model/logical/request.ts';
 import { HANDLERS } from '../node/handlers.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
 import type { ReplicationNetwork } from '../replication/link/network.ts';
+import { MemoryNetwork } from '../replication/testing/memory-network.ts';
 import type { Entry, StorageEngine, WrapperOf } from '../storage/engine/engine.ts';
 import { type MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
@@ -391,4 +392,24 @@ export function logOf({ log }: Node, pattern: RegExp): readonly string[] {
 
 export function errorsOf({ status, json }: Answered): string {
   return `${status} ${String(json['errors'])}`;
+}
+
+/** Raft nodes on a replication network. Secondaries unwrap their activation tokens at `primary`. */
+export function linkedRaftNodes(primary: () => Node): { raft: RaftNodes; network: MemoryNetwork } {
+  const env = testEnv();
+  const network = new MemoryNetwork(env.timers);
+  const raft: RaftNodes = new RaftNodes(env, {
+    network: (address) => network.at(address),
+    unwrapAtPrimary: async ({ token }) =>
+      (await raft.call(primary(), 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
+  });
+  return { raft, network };
+}
+
+/** Rekeys with `raft.keys`, and returns the two new shares. */
+export async function newShares(raft: RaftNodes, node: Node, path = 'sys/rekey'): Promise<readonly string[]> {
+  const { nonce } = (await raft.write(node, `${path}/init`, { secret_shares: 2, secret_threshold: 2 })).json;
+  await raft.write(node, `${path}/update`, { nonce, key: raft.keys[0] });
+  const { json } = await raft.write(node, `${path}/update`, { nonce, key: raft.keys[1] });
+  return json['keys'] as readonly string[];
 }

@@ -14,7 +14,7 @@ import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
 import { openFolderEngine } from '../storage/ledger/folder/testing/store.ts';
 import { openLedger } from '../storage/ledger/open.ts';
 import type { KeyWrapper, SealSettings } from '../storage/seal/key-wrapper.ts';
-import { sealsOf } from '../storage/seal/testing/key-service.ts';
+import { sealsOf, TestKeyService } from '../storage/seal/testing/key-service.ts';
 import { configOf } from './stage.ts';
 
 export type Answer = { readonly status: number; readonly json: Json; readonly errors: string };
@@ -156,4 +156,12 @@ export class SealedSite {
   logged(fragment: string): number {
     return this.env.log.lines.filter((line) => JSON.stringify(line).includes(fragment)).length;
   }
+}
+
+/** A site that is initialized under an auto seal, and its key service. */
+export async function autoSealedSite(init = {}) {
+  const site = new SealedSite();
+  const kms = new TestKeyService(site.env);
+  await site.begin(kms.wrapper(), init);
+  return { site, kms };
 }

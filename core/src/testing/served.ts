@@ -1,7 +1,7 @@
 /** A site whose requests go through two simulated workers. */
 import assert from 'node:assert/strict';
 import { Fault } from '../base/refusal.ts';
-import type { AuditDevice } from '../model/audit/device.ts';
+import { testDevice } from '../model/audit/testing/device.ts';
 import type { Json } from '../model/logical/request.ts';
 import { GRANT_RENEW_MS } from '../requests/workers/publisher.ts';
 import { type Answer, type Site, Sites } from './sites.ts';
@@ -12,16 +12,13 @@ export class AuditFiles {
   readonly lines: string[] = [];
   isFull = false;
 
-  readonly open = async (_: string, options: Readonly<Record<string, string>>): Promise<AuditDevice> => ({
-    write: async (line) => {
+  readonly open = async (_: string, options: Readonly<Record<string, string>>) =>
+    testDevice(async (line) => {
       if (this.isFull) throw new Fault('no space left on device');
       const { type, request } = JSON.parse(line);
       if (!request.path.startsWith('sys/'))
         this.lines.push(`${options['file_path']} ${type} ${request.path}`);
-    },
-    reopen: async () => undefined,
-    close: async () => undefined,
-  });
+    });
 }
 
 export function sitesWithWorkers<S extends Sites>(sites: S, options: Partial<WorkersOptions> = {}): S {

@@ -18,6 +18,7 @@ import type { CoreConfig } from '../requests/kernel/core.ts';
 import type { StorageEngine } from '../storage/engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
 import { openLedger } from '../storage/ledger/open.ts';
+import { wrapped } from '../storage/ledger/testing/world.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -66,19 +67,14 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
       state.release = resolve;
     });
   };
-  const engine: StorageEngine = {
-    type: inner.type,
-    limits: inner.limits,
+  const engine = wrapped(inner, {
     get: (row) =>
       row.endsWith(state.unreadable) ? Promise.reject(new Fault('cannot be read')) : inner.get(row),
     range: async (range) => {
       await waitWhileHeld(range.from);
       return inner.range(range);
     },
-    acquire: () => inner.acquire(),
-    commit: (writes, fence) => inner.commit(writes, fence),
-    close: () => inner.close(),
-  };
+  });
   const vault = await createVault({
     env,
     ledger: await openLedger(engine, await engine.acquire(), env),

@@ -5,6 +5,7 @@ import type { OperationName } from '@holdfast/api';
 import { MemoryDirectory } from '../backends/directory/testing/memory-directory.ts';
 import { FakeAws } from '../base/testing/aws.ts';
 import { certify, revocationList } from '../base/x509/testing/authority.ts';
+import { testDevice } from '../model/audit/testing/device.ts';
 import type { Request, Step } from '../requests/system/replication/testing/every-write.ts';
 import { AclServer } from './backends/database.ts';
 import type { Site, Sites } from './sites.ts';
@@ -30,11 +31,8 @@ export async function stepRunner(sites: Sites) {
   const directories = new MemoryDirectory('rotated', 'gone', 'new', 'svc1', 'svc2', 'svc3', 'svc4');
   sites.outside = { ...sites.accounts, aws, databases: server, directories };
   const auditLines = new Map<string | undefined, number>();
-  sites.openAuditDevice = async (_type, { file_path: file }) => ({
-    write: async () => void auditLines.set(file, 1 + (auditLines.get(file) ?? 0)),
-    reopen: async () => {},
-    close: async () => {},
-  });
+  sites.openAuditDevice = async (_type, { file_path: file }) =>
+    testDevice(async () => void auditLines.set(file, 1 + (auditLines.get(file) ?? 0)));
   const a = await sites.add('a');
   const ca = await certify('CN=ca', { authority: {} });
   const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });

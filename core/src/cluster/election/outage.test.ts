@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LEASE_MS } from '../../base/limits.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { DATABASE_UNREACHABLE } from './database-monitor.ts';
@@ -31,10 +31,7 @@ test('during a database outage every node reports it, and answers status request
       noForwarding: false,
       refused: true,
     });
-    await assert.rejects(
-      async () => where,
-      (error) => error instanceof Refusal && error.status === 503 && error.message === DATABASE_UNREACHABLE,
-    );
+    await assert.rejects(async () => where, isRefusal(503, DATABASE_UNREACHABLE));
     const seal = await nodes.ask(node, 'read', 'sys/seal-status');
     assert.deepEqual([seal.status, seal.json['sealed'], seal.json['n']], [200, false, before.json['n']]);
     assert.equal(seal.json['storage_problem'], DATABASE_UNREACHABLE);

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { testEnv } from '../../base/testing/env.ts';
 import type { Json } from '../../model/logical/request.ts';
-import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
-import { addressOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
+import { addressOf, linkedRaftNodes, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 
 async function withSecret(raft: RaftNodes): Promise<Node> {
@@ -132,13 +130,7 @@ test('a node without a node_id keeps the ID that it reported, and a new one gene
 });
 
 test('a DR primary and its secondary are converted, and keep replicating', async () => {
-  const env = testEnv();
-  const network = new MemoryNetwork(env.timers);
-  const raft: RaftNodes = new RaftNodes(env, {
-    network: (address) => network.at(address),
-    unwrapAtPrimary: async ({ token }) =>
-      (await raft.call(a, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
-  });
+  const { raft } = linkedRaftNodes((): Node => a);
   const a = await withSecret(raft);
   const { keys, token } = raft;
   await raft.write(a, 'sys/replication/dr/primary/enable');
@@ -157,13 +149,7 @@ test('a DR primary and its secondary are converted, and keep replicating', async
 });
 
 test('the initial sync between two Raft clusters goes by files, and reaches every member', async () => {
-  const env = testEnv();
-  const network = new MemoryNetwork(env.timers);
-  const raft: RaftNodes = new RaftNodes(env, {
-    network: (address) => network.at(address),
-    unwrapAtPrimary: async ({ token }) =>
-      (await raft.call(a, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
-  });
+  const { raft } = linkedRaftNodes((): Node => a);
   const a = await withSecret(raft);
   await raft.startJoined('b', a);
   await raft.write(a, 'sys/replication/dr/primary/enable');

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SHIP_BYTES_MAX } from '../../base/limits.ts';
-import { testEnv } from '../../base/testing/env.ts';
 import type { Json } from '../../model/logical/request.ts';
-import { MemoryNetwork } from '../../replication/testing/memory-network.ts';
-import { addressOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
+import { addressOf, linkedRaftNodes, logOf } from '../../testing/raft-nodes.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 
 const FRAMES = 12;
@@ -13,13 +11,7 @@ const COMMIT_MS = 10;
 const LINK = ['a.test:8201', 'x.test:8201'] as const;
 
 test('a Raft cluster applies the backlog of its DR primary over one connection, in few commits, and waits for no timer', async () => {
-  const env = testEnv();
-  const network = new MemoryNetwork(env.timers);
-  const raft: RaftNodes = new RaftNodes(env, {
-    network: (address) => network.at(address),
-    unwrapAtPrimary: async ({ token }) =>
-      (await raft.call(a, 'update', 'sys/wrapping/unwrap', {}, token)).json['data'] as Json,
-  });
+  const { raft, network } = linkedRaftNodes((): Node => a);
   const a = await raft.startLone('a');
   await raft.startJoined('b', a);
   await raft.write(a, 'sys/replication/dr/primary/enable');
@@ -38,9 +30,9 @@ test('a Raft cluster applies the backlog of its DR primary over one connection, 
   await raft.settle(Promise.all(Array.from({ length: 15 * FRAMES }, (_, n) => put(n))));
   const commitTimes: number[] = [];
   x.vault.core.barrier.ledger.onChange((_keys, _head, records) => {
-    if (records.length > 0) commitTimes.push(env.clock.monotonic());
+    if (records.length > 0) commitTimes.push(raft.env.clock.monotonic());
   });
-  raft.machine('x').onStep = () => env.timers.sleep(COMMIT_MS);
+  raft.machine('x').onStep = () => raft.env.timers.sleep(COMMIT_MS);
   network.heal(...LINK);
   const rootOf = ({ vault }: Node) => vault.core.barrier.ledger.head().root;
   await raft.until('both have the backlog', () => [x, y].every((node) => rootOf(node) === rootOf(a)));

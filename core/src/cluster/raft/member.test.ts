@@ -5,7 +5,7 @@ import { testRequest } from '../../model/logical/testing/request.ts';
 import { hasValidToken } from '../../requests/kernel/authorization/status-reader.ts';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
-import { errorsOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
+import { errorsOf, logOf, newShares, RaftNodes } from '../../testing/raft-nodes.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 import { NO_QUORUM } from '../election/database-monitor.ts';
 import { CONNECTING_MS } from './local-vault.ts';
@@ -106,17 +106,9 @@ test('an auto seal unseals a node without a quorum', async () => {
   await raft.close();
 });
 
-async function rekey(raft: RaftNodes, active: Node): Promise<void> {
-  const { nonce } = (await raft.write(active, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 }))
-    .json;
-  await raft.write(active, 'sys/rekey/update', { nonce, key: raft.keys[0] });
-  const { json } = await raft.write(active, 'sys/rekey/update', { nonce, key: raft.keys[1] });
-  raft.keys = json['keys'] as readonly string[];
-}
-
 test('after a rekey, the new keys unseal a node without a quorum', async () => {
   const { raft, a, b: before } = await pair();
-  await rekey(raft, a);
+  raft.keys = await newShares(raft, a);
   await raft.pass(3000);
   const b = await restartWithoutQuorum(raft, before);
   assert.equal((await raft.submitKeys(b)).json['sealed'], false);
@@ -128,7 +120,7 @@ test('a node that missed a rekey drops the old keys, and takes the new ones, onc
     const { raft, a, b: before } = await pair();
     const old = raft.keys;
     const b = await restartWithoutQuorum(raft, before);
-    await rekey(raft, a);
+    raft.keys = await newShares(raft, a);
     if (keys === 'old') raft.keys = old;
     void raft.env.timers.sleep(2000).then(() => Object.assign(raft.machine('b'), { hasQuorum: true }));
     await raft.submitKeys(b);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { isObject } from '@holdfast/api/values';
 import type { Json } from '../../model/logical/request.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
-import { errorsOf, RaftNodes } from '../../testing/raft-nodes.ts';
+import { errorsOf, newShares, RaftNodes } from '../../testing/raft-nodes.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 
 const CHALLENGE = 'sys/storage/raft/bootstrap/challenge';
@@ -29,14 +29,6 @@ async function submitWith(raft: RaftNodes, node: Node, options: Json) {
   return raft.write(node, 'sys/unseal', { key: raft.keys[1], ...options });
 }
 
-async function rekey(raft: RaftNodes, node: Node): Promise<readonly string[]> {
-  const { nonce } = (await raft.write(node, 'sys/rekey/init', { secret_shares: 2, secret_threshold: 2 }))
-    .json;
-  await raft.write(node, 'sys/rekey/update', { nonce, key: raft.keys[0] });
-  const { json } = await raft.write(node, 'sys/rekey/update', { nonce, key: raft.keys[1] });
-  return json['keys'] as readonly string[];
-}
-
 async function underAutoSeal(strictRecovery = false) {
   const raft = new RaftNodes();
   const kms = new TestKeyService(raft.env);
@@ -49,7 +41,7 @@ test('the unseal keys from before a rekey are refused, and the new ones join', a
   const [a, b] = [await raft.startLone('a'), await raft.start('b')];
   const { intercept } = raft;
   answerFrom(raft, await challengeOf(raft, a));
-  const keys = await rekey(raft, a);
+  const keys = await newShares(raft, a);
   await raft.join(b, a);
   assert.match(errorsOf(await raft.submitKeys(b)), /^500 .*not the current keys of this cluster/);
   assert.equal(raft.machine('a').member, undefined);

@@ -4,7 +4,7 @@ import { type TestContext, test } from 'node:test';
 import { untilIdle } from '../../base/testing/env.ts';
 import { HANDOVER_KEY } from '../../storage/barrier/barrier.ts';
 import { sealsOf, TestKeyService } from '../../storage/seal/testing/key-service.ts';
-import { errorsOf, logOf, RaftNodes } from '../../testing/raft-nodes.ts';
+import { errorsOf, logOf, newShares, RaftNodes } from '../../testing/raft-nodes.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 
 const keyIdOf = ({ vault: { core } }: Node) =>
@@ -21,12 +21,7 @@ async function setUp(t: TestContext, isAuto = false) {
   const rotate = async (node = a) =>
     assert.equal(errorsOf(await raft.write(node, 'sys/rotate/root')), '204 undefined');
   const rekey = async () => {
-    const path = isAuto ? 'sys/rekey-recovery-key' : 'sys/rekey';
-    const { nonce } = (await raft.write(a, `${path}/init`, { secret_shares: 2, secret_threshold: 2 })).json;
-    await raft.write(a, `${path}/update`, { nonce, key: raft.keys[0] });
-    raft.keys = (await raft.write(a, `${path}/update`, { nonce, key: raft.keys[1] })).json[
-      'keys'
-    ] as readonly string[];
+    raft.keys = await newShares(raft, a, isAuto ? 'sys/rekey-recovery-key' : 'sys/rekey');
   };
   const allHave = (id: string) =>
     raft.until(

@@ -8,6 +8,7 @@ import { SALT_KEY } from '../../model/tokens/keys.ts';
 import { createBarrier } from '../../storage/barrier/aes-gcm-barrier.ts';
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
+import { wrapped } from '../../storage/ledger/testing/world.ts';
 import { filled, ROOT_KEY } from '../../testing/convert/converted.ts';
 import { TestSource } from '../../testing/convert/source.ts';
 import { configOf } from '../../testing/stage.ts';
@@ -81,15 +82,11 @@ async function applied(pages: AsyncIterable<readonly Difference[]>, to = new Map
 }
 
 function failing(engine: StorageEngine, use: () => Promise<void>): StorageEngine {
-  return {
-    type: engine.type,
-    limits: engine.limits,
-    acquire: () => engine.acquire(),
-    close: () => engine.close(),
+  return wrapped(engine, {
     get: (key) => use().then(() => engine.get(key)),
     range: (range) => use().then(() => engine.range(range)),
     commit: (writes, fence) => use().then(() => engine.commit(writes, fence)),
-  };
+  });
 }
 
 for (let seed = 0; seed < SEEDS; seed++) {

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { utf8 } from '../../base/bytes.ts';
 import { parseJsonExact } from '../../base/json.ts';
 import { AUDIT_DEVICES_MAX, AUDITED_HEADERS_MAX } from '../../base/limits.ts';
-import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import type { Caller } from '../logical/context.ts';
 import type { Json, Request } from '../logical/request.ts';
@@ -16,6 +16,7 @@ import { createAuditBroker } from './devices.ts';
 import { DEFAULT_AUDITED_HEADERS, getAuditedHeaders, setAuditedHeader } from './headers.ts';
 import { auditHmac } from './hmac.ts';
 import { addAuditEntry, auditEntryAt, listAuditEntries, newAuditEntry, removeAuditEntry } from './table.ts';
+import { testDevice } from './testing/device.ts';
 
 const MOUNT: MountEntry = {
   table: 'mounts',
@@ -415,13 +416,7 @@ test('a new device must accept a test line first, and is in use from the commit 
 
   unopenable.add('bad');
   const failing = enable('bad');
-  await assert.rejects(
-    failing,
-    (error) =>
-      error instanceof Refusal &&
-      error.status === 400 &&
-      /failed test message: no such folder/.test(error.message),
-  );
+  await assert.rejects(failing, isRefusal(400, /failed test message: no such folder/));
   assert.equal(await store.read((tx) => auditEntryAt(tx, 'bad')), undefined);
   await broker.stop();
   assert.deepEqual(
@@ -721,14 +716,10 @@ test('a local record that failed to write a line is reopened for the next one', 
     openLocalRecord: async () => {
       opened += 1;
       const broken = opened === 1;
-      return {
-        write: async (line) => {
-          if (broken) throw new Error('no space left on the device');
-          lines.push(line);
-        },
-        reopen: async () => undefined,
-        close: async () => undefined,
-      };
+      return testDevice(async (line) => {
+        if (broken) throw new Error('no space left on the device');
+        lines.push(line);
+      });
     },
   });
   await broker.localRecord(RECORD);

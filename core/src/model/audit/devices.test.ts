@@ -9,6 +9,7 @@ import type { AuditRecord } from './broker.ts';
 import { type AuditDevice, Unreachable } from './device.ts';
 import { createAuditBroker } from './devices.ts';
 import { addAuditEntry, newAuditEntry } from './table.ts';
+import { testDevice } from './testing/device.ts';
 
 const RECORD: AuditRecord = {
   caller: undefined,
@@ -66,11 +67,7 @@ test('an unreachable collector is tried again by itself, and no request waits fo
     await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
   }
   const written: string[] = [];
-  const deviceOf = (type: string): AuditDevice => ({
-    write: async () => void written.push(type),
-    reopen: async () => {},
-    close: async () => {},
-  });
+  const deviceOf = (type: string) => testDevice(async () => void written.push(type));
   let connecting: Promise<void> | undefined;
   const openDevice = async (type: string) => {
     if (type === 'socket') await (connecting ?? Promise.reject(new Unreachable('timed out')));
@@ -132,11 +129,8 @@ test("of a worker's lines, one that the device refuses fails alone", async () =>
     options: {},
   });
   await store.transact((tx) => addAuditEntry(tx, entry));
-  const openDevice = async (): Promise<AuditDevice> => ({
-    write: (line) => (line === 'long' ? Promise.reject(new Fault('too long')) : Promise.resolve()),
-    reopen: async () => {},
-    close: async () => {},
-  });
+  const openDevice = async () =>
+    testDevice((line) => (line === 'long' ? Promise.reject(new Fault('too long')) : Promise.resolve()));
   const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
   await broker.start();
   assert.deepEqual(await broker.writeRelayed(entry.uuid, ['a', 'long', 'b']), [

@@ -11,6 +11,7 @@ import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
 import { createAuditBroker } from './devices.ts';
 import { addAuditEntry, newAuditEntry } from './table.ts';
+import { testDevice } from './testing/device.ts';
 
 const regex: CompileRegex = (source) => {
   const pattern = new RegExp(source);
@@ -44,14 +45,11 @@ function world() {
     store,
     openLocalRecord: undefined,
     loadRegex: async () => regex,
-    openDevice: async (_, { file_path: name = '' }) => ({
-      async write(line) {
+    openDevice: async (_, { file_path: name = '' }) =>
+      testDevice(async (line) => {
         if (broken.has(name)) throw new Fault('the disk is full');
         lines[name] = [...(lines[name] ?? []), line];
-      },
-      reopen: async () => {},
-      close: async () => {},
-    }),
+      }),
   });
   const entryOf = (path: string, options: Record<string, string>) =>
     newAuditEntry(env, {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GROUPS_OF_ENTITY_MAX, RECORD_OPS_MAX } from '../../base/limits.ts';
 import { UNPACED } from '../../base/pace.ts';
-import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { checkEntrySize } from '../../storage/barrier/barrier-tx.ts';
 import { jsonEntry, putJson } from '../../storage/barrier/json-entry.ts';
 import { READ_ONLY_KEY } from '../../storage/barrier/set-keys.ts';
@@ -36,9 +36,6 @@ import { applyIdentityChange, entityOfLogin, syncExternalGroups } from './login.
 import { isSharded } from './member-shards.ts';
 import { removeMemberships, removePendingMemberships } from './membership-cleanup.ts';
 import { entityForAlias } from './testing/login.ts';
-
-const refused = (status: number, message: RegExp) => (error: unknown) =>
-  error instanceof Refusal && error.status === status && message.test(error.message);
 
 function world() {
   const store = mapStore();
@@ -118,9 +115,9 @@ test('CVE-2024-9180: root cannot be assigned, in any spelling', async () => {
     const write = store.transact((tx) =>
       saveEntity(tx, { ...newEntity(env), policies: [policy] }, undefined),
     );
-    await assert.rejects(write, refused(400, /^policies cannot contain root$/));
+    await assert.rejects(write, isRefusal(400, /^policies cannot contain root$/));
     const group = store.transact((tx) => saveGroup(tx, { ...newGroup(env), policies: [policy] }, undefined));
-    await assert.rejects(group, refused(400, /^policies cannot contain root$/));
+    await assert.rejects(group, isRefusal(400, /^policies cannot contain root$/));
   }
 });
 
@@ -129,15 +126,15 @@ test('a disabled or deleted entity invalidates its tokens and logins', async () 
   const { entityId } = await login('ann');
   const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
   await store.transact((tx) => saveEntity(tx, { ...entity, disabled: true }, entity));
-  await assert.rejects(login('ann'), refused(403, /permission denied/));
+  await assert.rejects(login('ann'), isRefusal(403, /permission denied/));
   await assert.rejects(
     store.read((tx) => identityOfToken(tx, entityId)),
-    refused(403, /permission denied/),
+    isRefusal(403, /permission denied/),
   );
   await store.transact((tx) => deleteEntity(tx, entity));
   await assert.rejects(
     store.read((tx) => identityOfToken(tx, entityId)),
-    refused(403, /permission denied/),
+    isRefusal(403, /permission denied/),
   );
   assert.notEqual((await login('ann')).entityId, entityId);
 });
@@ -147,16 +144,16 @@ test('a disabled entity gets no MFA secret and no local alias through a performa
   const { entityId } = await login('ann');
   const enroll = (secrets = {}) =>
     store.transact((tx) => applyIdentityChange(tx, env, { kind: 'enrollment', entityId, secrets }));
-  await assert.rejects(enroll({ unknown: {} }), refused(403, /permission denied/));
+  await assert.rejects(enroll({ unknown: {} }), isRefusal(403, /permission denied/));
   const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
   await store.transact((tx) => saveEntity(tx, { ...entity, disabled: true }, entity));
-  await assert.rejects(enroll(), refused(403, /permission denied/));
+  await assert.rejects(enroll(), isRefusal(403, /permission denied/));
   const local = store.transact((tx) => {
     putJson(tx, READ_ONLY_KEY, true);
     const call = { tx, env, identityChanged: { createdEntityId: entityId } };
     return entityOfLogin(call, { mountAccessor: 'local', name: 'ann', metadata: {} }, true);
   });
-  await assert.rejects(local, refused(403, /permission denied/));
+  await assert.rejects(local, isRefusal(403, /permission denied/));
 });
 
 test('deleting an entity leaves no trace of it', async () => {
@@ -184,12 +181,12 @@ test('names and aliases belong to one entity; renaming frees the old name', asyn
   assert.equal(await store.read((tx) => entityByName(tx, ann.name)), undefined);
   await assert.rejects(
     store.transact((tx) => saveEntity(tx, newEntity(env, 'ANN'), undefined)),
-    refused(400, /name is already in use/),
+    isRefusal(400, /name is already in use/),
   );
   const thief = { ...newEntity(env), aliases: ann.aliases };
   await assert.rejects(
     store.transact((tx) => saveEntity(tx, thief, undefined)),
-    refused(400, /another entity/),
+    isRefusal(400, /another entity/),
   );
   await store.transact((tx) => saveEntity(tx, { ...named, aliases: [] }, named));
   assert.equal(await store.read((tx) => entityByFactors(tx, 'auth_userpass_1', 'ann')), undefined);
@@ -206,13 +203,13 @@ test('groups refuse cycles, unknown members and duplicate names', async () => {
       assert.ok(before);
       await saveGroup(tx, { ...before, ...fields }, before);
     });
-  await assert.rejects(change(a, { memberGroupIds: [c] }), refused(400, /cyclic relationship/));
-  await assert.rejects(change(a, { memberGroupIds: [a] }), refused(400, /is same as the ID of the group$/));
-  await assert.rejects(change(a, { memberGroupIds: ['x'] }), refused(400, /invalid member group ID/));
-  await assert.rejects(change(a, { memberEntityIds: ['x'] }), refused(400, /invalid entity ID/));
+  await assert.rejects(change(a, { memberGroupIds: [c] }), isRefusal(400, /cyclic relationship/));
+  await assert.rejects(change(a, { memberGroupIds: [a] }), isRefusal(400, /is same as the ID of the group$/));
+  await assert.rejects(change(a, { memberGroupIds: ['x'] }), isRefusal(400, /invalid member group ID/));
+  await assert.rejects(change(a, { memberEntityIds: ['x'] }), isRefusal(400, /invalid entity ID/));
   await assert.rejects(
     store.transact((tx) => saveGroup(tx, newGroup(env, 'A'), undefined)),
-    refused(400, /name is already in use/),
+    isRefusal(400, /name is already in use/),
   );
   await change(c, { memberGroupIds: [] });
   await change(a, { memberGroupIds: [c] });
@@ -257,7 +254,7 @@ test('the number of groups per entity is bounded', async () => {
   const groups = () => store.read((tx) => groupsOfEntity(tx, entityId));
   assert.equal((await groups()).inherited.length, GROUPS_OF_ENTITY_MAX);
   await group('one more', { memberGroupIds: [inner] });
-  await assert.rejects(groups(), refused(400, /too many groups above one group/));
+  await assert.rejects(groups(), isRefusal(400, /too many groups above one group/));
 });
 
 test('a group that is reached by two paths counts once', async () => {
@@ -341,7 +338,7 @@ test('an alias belongs to one group, and a deleted group or entity leaves nothin
   const id = await external('a');
   await assert.rejects(
     external('A', undefined, 'other'),
-    refused(400, /^combination of mount and group alias name is already in use$/),
+    isRefusal(400, /^combination of mount and group alias name is already in use$/),
   );
   const { entityId } = await loginWith(['a']);
   await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, entityId)) ?? assert.fail()));
@@ -429,7 +426,7 @@ test('an external group just above the entry size is refused, since shards would
     const put: Tx['put'] = (key, value) => checkEntrySize(key, value, jsonEntry(group).length - 1);
     return saveGroup({ ...viewOf(tx, ''), put }, group, undefined, UNPACED, SHARDING);
   });
-  await assert.rejects(saved, refused(413, /larger/));
+  await assert.rejects(saved, isRefusal(413, /larger/));
 });
 
 test('a large group keeps its rows while its member groups leave no space for shards', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseJsonExact } from '../../base/json.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import type { AccessRequest, Acl } from './acl.ts';
 import { compileAcl, ROOT_ACL } from './compile.ts';
 import { parsePolicy } from './policy.ts';
@@ -25,11 +25,7 @@ function may(
 }
 
 function refusedPolicy(text: string, message: RegExp): void {
-  assert.throws(
-    () => parsePolicy(text),
-    (error: unknown) => error instanceof Refusal && error.status === 400 && message.test(error.message),
-    text,
-  );
+  assert.throws(() => parsePolicy(text), isRefusal(400, message), text);
 }
 
 test('a path without a rule is denied; an empty capability list denies', () => {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Charge, Charges } from '../../base/charge.ts';
 import { Memory } from '../../base/memory.ts';
 import { UNPACED } from '../../base/pace.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { parseInTurn } from './compiled-policy.ts';
 import { DEFAULT_POLICY } from './default-policies.ts';
@@ -13,8 +13,6 @@ import { readPolicy } from './policy.ts';
 
 const memory = new Memory();
 const read = (path: string) => ({ operation: 'read' as const, path, body: {}, wrapTtlMs: undefined });
-const refusal = (message: string) => (error: unknown) =>
-  error instanceof Refusal && error.status === 400 && error.message === message;
 
 test('a changed policy holds from its commit on, a deleted one no more', async () => {
   const store = mapStore();
@@ -74,20 +72,20 @@ test('names are folded to lower case, and built-in policies are guarded', async 
   for (const name of ['root', 'ROOT', ' root ']) {
     await assert.rejects(
       store.transact((tx) => putPolicy(tx, name, rules)),
-      refusal('cannot update "root" policy'),
+      isRefusal(400, 'cannot update "root" policy'),
     );
     await assert.rejects(
       store.transact((tx) => deletePolicy(tx, name)),
-      refusal('cannot delete "root" policy'),
+      isRefusal(400, 'cannot delete "root" policy'),
     );
   }
   await assert.rejects(
     store.transact((tx) => putPolicy(tx, 'response-wrapping', rules)),
-    refusal('cannot update "response-wrapping" policy'),
+    isRefusal(400, 'cannot update "response-wrapping" policy'),
   );
   await assert.rejects(
     store.transact((tx) => deletePolicy(tx, 'default')),
-    refusal('cannot delete default policy'),
+    isRefusal(400, 'cannot delete default policy'),
   );
   await assert.rejects(
     store.transact((tx) => putPolicy(tx, 'p', 'path "a" {')),

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Entropy } from '../../base/env.ts';
-import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { generatePassword, parsePasswordPolicy } from './password-policy.ts';
 
 /** Gives these 32-bit words, then zeros. */
@@ -21,11 +21,7 @@ function words(...given: readonly number[]): Entropy {
 const rule = (charset: string, min = 0) => `rule "charset" { charset = "${charset}" min-chars = ${min} }`;
 
 function refused(text: string, message: RegExp): void {
-  assert.throws(
-    () => parsePasswordPolicy(text),
-    (error) => error instanceof Refusal && error.status === 400 && message.test(error.message),
-    text,
-  );
+  assert.throws(() => parsePasswordPolicy(text), isRefusal(400, message), text);
 }
 
 test('every character is equally likely: a number beyond the last multiple is drawn again', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { invalidToken, Refusal } from '../../base/refusal.ts';
+import { invalidToken } from '../../base/refusal.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { putPolicy } from '../../model/policy/policies.ts';
 import { sealBatch } from '../../model/tokens/batch.ts';
 import { createRootToken, createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
@@ -9,8 +10,6 @@ import { pairInSync, promote } from '../testing/pair.ts';
 import { type Cluster, World } from '../testing/world.ts';
 
 const PROMOTE = 'sys/replication/dr/secondary/promote';
-const refused = (status: number, text: string) => (error: unknown) =>
-  error instanceof Refusal && error.status === status && error.message === text;
 
 const TTL_MS = 60_000;
 
@@ -55,26 +54,29 @@ test('the stored operation token authorises, by body or header; the body wins', 
   const { replication } = b;
   await assert.rejects(
     replication.authorizeDrOperation(undefined, PROMOTE, {}),
-    refused(400, 'DR operation token was not provided'),
+    isRefusal(400, 'DR operation token was not provided'),
   );
-  await assert.rejects(replication.authorizeDrOperation('x', PROMOTE, {}), refused(403, 'permission denied'));
+  await assert.rejects(
+    replication.authorizeDrOperation('x', PROMOTE, {}),
+    isRefusal(403, 'permission denied'),
+  );
   await replication.storeOperationToken('hvs.right');
   assert.equal(await replication.authorizeDrOperation('hvs.right', PROMOTE, {}), 'operation-token');
   const body = { dr_operation_token: 'hvs.right' };
   assert.equal(await replication.authorizeDrOperation('hvs.wrong', PROMOTE, body), 'operation-token');
   await assert.rejects(
     replication.authorizeDrOperation('hvs.right', PROMOTE, { dr_operation_token: 'hvs.wrong' }),
-    refused(403, 'permission denied'),
+    isRefusal(403, 'permission denied'),
   );
   await replication.storeOperationToken('hvs.second');
   await assert.rejects(
     replication.authorizeDrOperation('hvs.right', PROMOTE, {}),
-    refused(403, 'permission denied'),
+    isRefusal(403, 'permission denied'),
   );
   await replication.deleteOperationToken();
   await assert.rejects(
     replication.authorizeDrOperation('hvs.second', PROMOTE, {}),
-    refused(403, 'permission denied'),
+    isRefusal(403, 'permission denied'),
   );
   await world.close();
 });
@@ -84,7 +86,7 @@ test('on a cluster that is not a DR secondary every token is refused alike', asy
   for (const token of [undefined, 'x']) {
     await assert.rejects(
       a.replication.authorizeDrOperation(token, PROMOTE, {}),
-      refused(400, 'Not a DR secondary.'),
+      isRefusal(400, 'Not a DR secondary.'),
     );
   }
   await world.close();
@@ -96,7 +98,7 @@ test('a cluster that is about to become a secondary requires a token as on its o
   for (const token of [undefined, '']) {
     await assert.rejects(
       a.replication.authorizeDrOperation(token, 'sys/replication/dr/secondary/generate-public-key', {}),
-      refused(403, 'permission denied'),
+      isRefusal(403, 'permission denied'),
     );
   }
   await world.close();
@@ -113,7 +115,7 @@ test('a batch token authorises exactly the paths of its policies, while it lives
   await world.until('b has the policy', () => b.inSync(a));
   const caller = await b.replication.authorizeDrOperation(token, PROMOTE, {});
   assert.ok(caller !== 'operation-token' && caller.policies.includes('failover'));
-  const denied = refused(403, 'permission denied');
+  const denied = isRefusal(403, 'permission denied');
   await assert.rejects(
     b.replication.authorizeDrOperation(token, 'sys/replication/dr/secondary/disable', {}),
     denied,
@@ -140,7 +142,7 @@ test('a live token of the primary authorises nothing on a secondary, whatever it
     assert.ok(await b.barrier.read((tx) => lookupToken(tx, deps, token)), 'it is good there, too');
     await assert.rejects(
       b.replication.authorizeDrOperation(token, PROMOTE, {}),
-      refused(403, 'permission denied'),
+      isRefusal(403, 'permission denied'),
     );
   }
   await world.close();
@@ -188,7 +190,7 @@ test("any token of the replication set whose policy allows it can generate a sec
       assert.notEqual(caller, 'operation-token', cluster.name);
     }
     const ask = (token: string) => cluster.replication.authorizeDrOperation(token, path, {});
-    await assert.rejects(ask(reader), refused(403, 'permission denied'));
+    await assert.rejects(ask(reader), isRefusal(403, 'permission denied'));
     await assert.rejects(ask('hvs.unknown'), invalidToken());
   }
   await world.close();
@@ -210,7 +212,7 @@ test('a batch token needs the operation and the sudo that the endpoint asks of o
       {},
       { question: { operation, path: 'sys/seal', body: {}, wrapTtlMs: undefined }, sudo: true },
     );
-  const denied = refused(403, 'permission denied');
+  const denied = isRefusal(403, 'permission denied');
   await assert.rejects(ask(plain, 'update'), denied);
   await assert.rejects(ask(sudo, 'read'), denied);
   assert.notEqual(await ask(sudo, 'update'), 'operation-token');
@@ -231,7 +233,7 @@ test('a fenced primary is demoted with its operation token, or with a token of i
   const child = batchToken(a, 'leave', parent?.id ?? '');
   await assert.rejects(
     a.replication.authorizeDrOperation(leaving, demote, {}),
-    refused(400, 'Not a DR secondary.'),
+    isRefusal(400, 'Not a DR secondary.'),
   );
   await promote(b);
   await world.until('a is fenced', () => a.replication.fenced());
@@ -242,7 +244,7 @@ test('a fenced primary is demoted with its operation token, or with a token of i
   }
   await assert.rejects(
     a.replication.authorizeDrOperation(other, demote, {}),
-    refused(403, 'permission denied'),
+    isRefusal(403, 'permission denied'),
   );
   await assert.rejects(a.replication.authorizeDrOperation('hvs.wrong', demote, {}), invalidToken());
   const root = await b.barrier.transact((tx) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Refusal } from '../../base/refusal.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { COMMANDS, type Command, decide, isAllowed, mustAllow, type Role } from './role.ts';
 
 const ROLES: readonly Role[] = [
@@ -99,10 +99,7 @@ test('every new writer opens a new epoch', () => {
 
 test('force overrides a partial sync and a replaced primary, but not a lack of usable data', () => {
   assert.equal(mustAllow('syncing', 'promote', true).to, 'primary');
-  assert.throws(
-    () => mustAllow('bootstrapping', 'promote', true),
-    (error) => error instanceof Refusal && error.status === 503 && /no usable data/.test(error.message),
-  );
+  assert.throws(() => mustAllow('bootstrapping', 'promote', true), isRefusal(503, /no usable data/));
   for (const [role, command] of pairs()) {
     const isForcible =
       role === 'syncing' ||

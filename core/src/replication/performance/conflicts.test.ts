@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testDevice } from '../../model/audit/testing/device.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { smallTable } from '../../model/mounts/stored-table.ts';
 import { mountByAccessor, storeMount } from '../../model/mounts/table.ts';
 import { numberedMount } from '../../model/mounts/testing/mounts.ts';
+import { mount } from '../../testing/performance/filters.ts';
 import { Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 
-const mount = (site: Site, path: string, more: Json = {}) =>
-  site.write(`sys/mounts/${path}`, { type: 'kv', ...more });
 const conflicts = async (site: Site) => {
   const status = await site.read(`${PERFORMANCE}/status`);
   return status.at('data.conflicts')
@@ -18,11 +18,7 @@ const conflicts = async (site: Site) => {
 
 test('a local mount or audit device hides the shared one that collides with it, and replication continues', async () => {
   const { regions, a, b, clock } = await Regions.joined();
-  regions.openAuditDevice = async () => ({
-    write: async () => {},
-    reopen: async () => {},
-    close: async () => {},
-  });
+  regions.openAuditDevice = async () => testDevice();
   for (const path of ['same', 'above', 'below/local']) await mount(b, path, { local: true });
   await mount(b, 'accounts', { type: 'accounts', local: true });
   await b.read('accounts/creds/app');

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testDevice } from '../../model/audit/testing/device.ts';
 import { damageRecord } from '../../storage/ledger/testing/world.ts';
+import { get, put } from '../../testing/performance/steps.ts';
 import { performanceStatus, Regions } from '../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../testing/sites.ts';
 
-const put = (site: Site, name: string, value: string) => site.write(`kv/data/${name}`, { data: { value } });
-const get = async (site: Site, name: string) => (await site.read(`kv/data/${name}`)).at('data.data.value');
 const root = async (site: Site) => (await performanceStatus(site))('merkle_root');
 
 test('a secondary gets the shared data, and keeps its own tokens', async () => {
@@ -113,8 +113,7 @@ test('a revoked secondary is cut off, and a DR token does not activate a perform
 test('health and status name the same mode while the new role is starting', async () => {
   const regions = new Regions();
   const [a, b] = [await regions.add('a'), await regions.add('b')];
-  const done = async () => undefined;
-  const device = { write: done, reopen: done, close: done };
+  const device = testDevice();
   regions.openAuditDevice = async () => device;
   await a.write('sys/audit/file', { type: 'file', options: { file_path: '/audit.log' } });
   await regions.settle(a.write(`${PERFORMANCE}/primary/enable`));

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import { CONTACT_KEY, type Contact } from '../dr/rows.ts';
 import { Fuse } from '../testing/faulty-engine.ts';
-import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { follow, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
 import { type Cluster, CONNECT, World } from '../testing/world.ts';
 
 /** Runs `story` with the power cut at commit 1, 2, 3 … until it completes without a cut. */
@@ -99,8 +99,7 @@ test('demote, cut at every commit: a primary or an idle secondary, with all its 
     }
     assert.equal((await a.status())['state'], 'idle');
     await promote(b);
-    await updatePrimary(b, a, 'a');
-    await world.until('a follows', () => a.inSync(b));
+    await follow(b, a, 'a');
     assert.deepEqual(await a.replication.strandedSets(), []);
     await world.close();
   });

@@ -16,7 +16,7 @@ import type { Link } from '../dr/rows.ts';
 import { loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
 import { addressesOf } from '../link/primary-link.ts';
 import { inPlaceOf } from '../testing/false-primary.ts';
-import { enable, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { enable, follow, pairInSync, promote } from '../testing/pair.ts';
 import { SlowDisk } from '../testing/slow-disk.ts';
 import { type Cluster, CONNECT, World } from '../testing/world.ts';
 
@@ -200,8 +200,7 @@ test('what was announced in one epoch is forgotten in the next', async () => {
   await a.command((replication) => replication.demote());
   await promote(b);
   await b.write('more', 'x');
-  await updatePrimary(b, a, 'a');
-  await world.until('a follows', () => a.inSync(b));
+  await follow(b, a, 'a');
   await b.command((replication) => replication.demote());
   await b.crash();
   await b.restart();
@@ -359,8 +358,7 @@ test("a secondary does not go back from a newer primary to that cluster's state 
   await enable(a, c);
   await a.command((replication) => replication.demote());
   await promote(b);
-  await updatePrimary(b, c, 'c');
-  await world.until('c follows', () => c.inSync(b));
+  await follow(b, c, 'c');
   const asked: string[] = [];
   const token = await b.token('again');
   await inPlaceOf(b, async (guest, welcome) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { PUBLIC_KEY_KEY } from '../dr/rows.ts';
 import { loadKeyPair } from '../link/enroll/public-key.ts';
-import { enable, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { enable, follow, pairInSync, promote } from '../testing/pair.ts';
 import { refused } from '../testing/refused.ts';
 import { CONNECT, World } from '../testing/world.ts';
 
@@ -169,8 +169,7 @@ test('update-primary by address and with an empty token', async () => {
     b.command((replication) => replication.updatePrimary({ ...none, updatePrimaryAddrs: ['a.test:8201'] })),
     refused(400, /no primary whose address/),
   );
-  await updatePrimary(a, b, 'b2');
-  await world.until('b is in sync', () => b.inSync(a));
+  await follow(a, b, 'b2');
   await world.close();
 });
 

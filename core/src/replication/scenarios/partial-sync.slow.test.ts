@@ -8,8 +8,8 @@ import { helloOf } from '../dr/protocol/greeting.ts';
 import { readRole } from '../dr/role-store.ts';
 import { TEXT } from '../dr/texts.ts';
 import { loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
-import { type Pair, pairInSync, promote } from '../testing/pair.ts';
-import { type Cluster, CONNECT, type World } from '../testing/world.ts';
+import { enableAndCut, type Pair, pairInSync, promote } from '../testing/pair.ts';
+import type { Cluster, World } from '../testing/world.ts';
 
 test('equal positions with unequal data are noticed without a check, and repaired', async () => {
   const { world, a, b } = await pairInSync();
@@ -97,12 +97,7 @@ test('a root key that changes while the secondary follows is adopted', async () 
 /** Returns a new secondary that loses its connection to `primary` before its initial sync. */
 async function joiningAlone(world: World, primary: Cluster): Promise<Cluster> {
   const c = await world.cluster('c');
-  const token = await primary.token('c');
-  await c.command(async (replication) => {
-    const answer = await replication.enableSecondary({ ...CONNECT, token });
-    world.network.cut(primary.address, c.address);
-    return answer;
-  });
+  await enableAndCut(primary, c);
   return c;
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
 import type { TestEnv } from '../../base/testing/env.ts';
-import { enable, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { enable, follow, pairInSync, promote } from '../testing/pair.ts';
 
 const HOUSEKEEPING_MS = 5000;
 
@@ -21,8 +21,7 @@ test('a fenced primary rejoins without a wipe and keeps exactly its unreplicated
   await world.until('a is fenced', () => a.replication.fenced());
   await a.command((replication) => replication.demote());
   const before = world.network.bytesBetween(a.address, b.address);
-  await updatePrimary(b, a, 'a-again');
-  await world.until('a is in sync', () => a.inSync(b));
+  await follow(b, a, 'a-again');
   const spent = world.network.bytesBetween(a.address, b.address) - before;
   assert.ok(spent < 40_000, `${spent} bytes to rejoin`);
   assert.equal(await a.read('stranded/1'), undefined);
@@ -66,8 +65,7 @@ test('stranded writes can be exported with their values, page by page, even afte
   world.network.heal(a.address, b.address);
   await world.until('a is fenced', () => a.replication.fenced());
   await a.command((replication) => replication.demote());
-  await updatePrimary(b, a, 'a-again');
-  await world.until('a is in sync', () => a.inSync(b));
+  await follow(b, a, 'a-again');
   await world.until('a has the new root key', () => a.barrier.verifyRootKey(a.barrier.rootKey()));
   await a.halt();
   await a.restart(rootKey);
@@ -108,8 +106,7 @@ test('of two promoted clusters, the demoted one gives up its branch, including r
   await c.write('only-c', 'c');
   await c.command((replication) => replication.demote());
   world.network.heal(b.address, c.address);
-  await updatePrimary(b, c, 'c-again');
-  await world.until('c is in sync', () => c.inSync(b));
+  await follow(b, c, 'c-again');
   assert.equal(await c.read('branch'), 'b');
   assert.equal(await c.read('only-c'), undefined);
   assert.equal(b.replication.fenced(), false);
@@ -155,8 +152,7 @@ test('where the WAL no longer reaches back to the fork, replaced entries are kep
     ((await b.status())['last_promotion'] as Readonly<Record<string, unknown>>)[name];
   assert.equal(await stranded(), null, 'b cannot know before a is back');
   await a.command((replication) => replication.demote());
-  await updatePrimary(b, a, 'a-again');
-  await world.until('a is in sync', () => a.inSync(b));
+  await follow(b, a, 'a-again');
   const [set] = await a.replication.strandedSets();
   assert.equal(set?.complete, false);
   await world.until('b knows what a keeps', async () => (await stranded()) === set?.records);

@@ -5,7 +5,7 @@ import { text } from '../../base/bytes.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { createDefaultMounts } from '../../model/mounts/builtin.ts';
 import { mountAt, storeMount } from '../../model/mounts/table.ts';
-import { enable, type Pair, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { enable, follow, type Pair, pairInSync, promote } from '../testing/pair.ts';
 import { type Cluster, CONNECT } from '../testing/world.ts';
 
 /** a wrote what b never got, was replaced by b, and knows it. */
@@ -195,8 +195,7 @@ test('the successor that a forced promotion stops keeps its writes, whichever wa
     await world.until('b is fenced', () => b.replication.fenced());
     if (way === 'demote') {
       await b.command((replication) => replication.demote());
-      await updatePrimary(a, b, 'b-again');
-      await world.until('b is in sync', () => b.inSync(a));
+      await follow(a, b, 'b-again');
     } else {
       await disable(b, true);
       await b.write('alone', 'b');

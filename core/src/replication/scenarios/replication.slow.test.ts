@@ -7,7 +7,7 @@ import { RECONNECT_MS_MAX } from '../../base/limits.ts';
 import type { Response } from '../../model/logical/request.ts';
 import { withoutWrites } from '../../storage/barrier/store.ts';
 import { damageRecord } from '../../storage/ledger/testing/world.ts';
-import { enable, pairInSync, promote } from '../testing/pair.ts';
+import { enable, enableAndCut, pairInSync, promote } from '../testing/pair.ts';
 import { refused } from '../testing/refused.ts';
 import { CONNECT, World } from '../testing/world.ts';
 
@@ -205,12 +205,7 @@ test('a cluster that waits for its initial sync appends nothing, because it woul
   const a = await world.cluster('a');
   const b = await world.cluster('b');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
-  const token = await a.token('b');
-  await b.command(async (replication) => {
-    const answer = await replication.enableSecondary({ ...CONNECT, token });
-    world.network.cut(a.address, b.address);
-    return answer;
-  });
+  await enableAndCut(a, b);
   const put = () => b.barrier.transact(async (tx) => tx.put('shared/test/x', new Uint8Array(1)));
   assert.equal((await b.status())['mode'], 'bootstrapping');
   await assert.rejects(put(), /path disabled/);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TEXT } from '../dr/texts.ts';
-import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { follow, pairInSync, promote } from '../testing/pair.ts';
 import type { Cluster } from '../testing/world.ts';
 
 const demote = (cluster: Cluster) => cluster.command((replication) => replication.demote());
@@ -26,8 +26,7 @@ test('a cluster that knows of its successor is not promoted beside it, and follo
   await a.restart();
   await refused(a, TEXT.replaced, '. "b" (https://b.test:8200) ');
   assert.equal(a.ledger.epochs().length, 1);
-  await updatePrimary(b, a, 'a');
-  await world.until('a follows', () => a.inSync(b));
+  await follow(b, a, 'a');
   await demote(b);
   await promote(a);
   assert.equal((await a.status())['role'], 'primary', 'who has followed since is a secondary like any other');
@@ -45,8 +44,7 @@ test('a cluster that does not know of its successor is fenced by it before it se
   assert.equal((await b.status())['role'], 'primary');
   await b.write('only here', 'x');
   await demote(a);
-  await updatePrimary(b, a, 'a');
-  await world.until('a follows', () => a.inSync(b));
+  await follow(b, a, 'a');
   assert.equal(await a.read('only here'), 'x');
   await world.close();
 });
@@ -65,8 +63,7 @@ test('a lost successor is replaced with force, and stops when it returns', async
   await world.until('b is fenced', () => b.replication.fenced());
   assert.equal((await a.status())['role'], 'primary');
   await demote(b);
-  await updatePrimary(a, b, 'b-again');
-  await world.until('b follows', () => b.inSync(a));
+  await follow(a, b, 'b-again');
   await world.close();
 });
 
@@ -79,7 +76,6 @@ test('the secondaries of an earlier epoch report at once that they know of no ot
   assert.deepEqual(status['known_secondaries'], []);
   await a.write('second epoch', 'x');
   await world.until('b is told', async () => (await b.status())['last_error'] === TEXT.ofEarlierEpoch);
-  await updatePrimary(a, b, 'b');
-  await world.until('b follows', () => b.inSync(a));
+  await follow(a, b, 'b');
   await world.close();
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
-import { pairInSync, promote, updatePrimary } from '../testing/pair.ts';
+import { follow, pairInSync, promote } from '../testing/pair.ts';
 import { World } from '../testing/world.ts';
 import type { SyncClient } from './client.ts';
 import { findFork, hashAt } from './fork.ts';
@@ -59,8 +59,7 @@ async function partedLogs(log: 'whole' | 'cut off right at the fork'): Promise<v
   await promote(again);
   if (log !== 'whole') await back.ledger.truncateBefore(fork + 1);
   await back.command((replication) => replication.demote());
-  await updatePrimary(again, back, 'back');
-  await world.until('it follows', () => back.inSync(again));
+  await follow(again, back, 'back');
   const [set, ...more] = await back.replication.strandedSets();
   assert.deepEqual(more, []);
   assert.ok(set);

@@ -1,6 +1,7 @@
 /** A memory engine whose commits a test can intercept. */
 import type { StorageEngine } from '../../storage/engine/engine.ts';
 import { type MemoryDisk, memoryEngine } from '../../storage/engine/memory.ts';
+import { wrapped } from '../../storage/ledger/testing/world.ts';
 
 /** Returns an engine over `disk` that commits through `commit`, which receives the memory engine's commit function. */
 export function engineWithCommit(
@@ -8,13 +9,7 @@ export function engineWithCommit(
   commit: (inner: StorageEngine['commit'], ...asked: Parameters<StorageEngine['commit']>) => Promise<void>,
 ): StorageEngine {
   const inner = memoryEngine('inmem', disk);
-  return {
-    type: inner.type,
-    limits: inner.limits,
-    get: (key) => inner.get(key),
-    range: (range) => inner.range(range),
-    acquire: () => inner.acquire(),
-    close: () => inner.close(),
+  return wrapped(inner, {
     commit: (...asked) => commit((...passed) => inner.commit(...passed), ...asked),
-  };
+  });
 }

@@ -10,6 +10,15 @@ export async function enable(primary: Cluster, secondary: Cluster, id = secondar
   await primary.world.until(`${secondary.name} is in sync`, () => secondary.inSync(primary));
 }
 
+/** Enables `secondary`, and cuts its link before the initial sync. */
+export async function enableAndCut(primary: Cluster, secondary: Cluster): Promise<void> {
+  const token = await primary.token(secondary.name);
+  await secondary.command(async (replication) => {
+    await replication.enableSecondary({ ...CONNECT, token });
+    primary.world.network.cut(primary.address, secondary.address);
+  });
+}
+
 export async function pairInSync(
   options: { a?: ClusterOptions; b?: ClusterOptions; keys?: number } = {},
 ): Promise<Pair> {
@@ -28,6 +37,12 @@ export async function updatePrimary(primary: Cluster, secondary: Cluster, id: st
   await secondary.command((replication) =>
     replication.updatePrimary({ ...CONNECT, token, updatePrimaryAddrs: undefined, force: false }),
   );
+}
+
+/** Runs `updatePrimary`, and waits until `secondary` is in sync. */
+export async function follow(primary: Cluster, secondary: Cluster, id: string): Promise<void> {
+  await updatePrimary(primary, secondary, id);
+  await primary.world.until(`${secondary.name} follows ${primary.name}`, () => secondary.inSync(primary));
 }
 
 export function promote(cluster: Cluster, force = false) {

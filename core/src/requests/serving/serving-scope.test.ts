@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fault } from '../../base/refusal.ts';
+import { testDevice } from '../../model/audit/testing/device.ts';
 import { Regions } from '../../testing/regions.ts';
 
 /** Devices are opened by the primary first, and then by the secondary. */
@@ -13,7 +14,7 @@ async function audited() {
     const paths: string[] = [];
     opened.push(paths);
     const write = async (line: string) => void paths.push(JSON.parse(line).request.path);
-    return { write, reopen: async () => undefined, close: async () => undefined };
+    return testDevice(write);
   };
   return { ...joined, opened, disk };
 }

@@ -1,16 +1,13 @@
 /** Logging in, policies, identity and audit through the whole pipeline. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { userpassRoutes } from '../../backends/auth/userpass/backend.ts';
 import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
 import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
-import type { AuditDevice } from '../../model/audit/device.ts';
-import { createAuditBroker } from '../../model/audit/devices.ts';
-import { type RequestOptions, systemNode } from './testing/system-node.ts';
+import { auditTo, clientOf, systemNode } from './testing/system-node.ts';
 
 type Body = {
   readonly data: Record<string, unknown>;
@@ -31,25 +28,12 @@ async function node() {
   const { rootToken } = await made.open();
   const lines: string[] = [];
   let broken = false;
-  const device: AuditDevice = {
-    async write(line) {
-      if (broken) throw new Error('disk full');
-      lines.push(line);
-    },
-    reopen: async () => undefined,
-    close: async () => undefined,
-  };
-  const { env, barrier } = made;
-  const openDevice = async () => device;
-  const audit = createAuditBroker({ env, store: barrier, openDevice, openLocalRecord: undefined });
-  barrier.ledger.onChange((keys) => audit.changed(keys));
-  await audit.start();
-  Object.assign(made.core, { audit });
+  await auditTo(made, async (line) => {
+    if (broken) throw new Error('disk full');
+    lines.push(line);
+  });
 
-  const ask = async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
-    const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
-    return { status, body: body as Body };
-  };
+  const ask = clientOf<Body>(made, rootToken);
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv' } });
   await ask('update', 'sys/auth/userpass', { body: { type: 'userpass' } });
   const policy = (name: string, hcl: string) =>

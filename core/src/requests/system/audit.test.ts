@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
-import type { AuditDevice } from '../../model/audit/device.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { createAuditBroker } from '../../model/audit/devices.ts';
 import { auditHmac } from '../../model/audit/hmac.ts';
 import { auditEntryAt } from '../../model/audit/table.ts';
+import { testDevice } from '../../model/audit/testing/device.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { handlerFixture } from '../kernel/testing/call.ts';
 import { auditPathRoute, auditRoute } from './audit.ts';
@@ -15,18 +16,11 @@ import {
   configAuditingRequestHeadersRoute,
 } from './config/auditing/request-headers.ts';
 
-const refused = (message: RegExp) => (error: unknown) =>
-  error instanceof Refusal && error.status === 400 && message.test(error.message);
-
 function world() {
   const lines: string[] = [];
-  const device: AuditDevice = {
-    write: async (line) => {
-      lines.push(line);
-    },
-    reopen: async () => undefined,
-    close: async () => undefined,
-  };
+  const device = testDevice(async (line) => {
+    lines.push(line);
+  });
   const audit = createAuditBroker({
     env: testEnv(),
     store: mapStore(),
@@ -71,11 +65,14 @@ test('invalid requests are refused and store no row', async () => {
   const { call, enable, store, lines } = world();
   await assert.rejects(
     enable('x', { type: 'carrier-pigeon' }),
-    refused(/unknown backend type: "carrier-pigeon"/),
+    isRefusal(400, /unknown backend type: "carrier-pigeon"/),
   );
-  await assert.rejects(enable('x', { options: { prefix: 'p' } }), refused(/prefixing/));
-  await assert.rejects(enable(''), refused(/backend path must be specified/));
-  await assert.rejects(call(auditPathRoute, 'delete', { path: { path: '' } }), refused(/must be specified/));
+  await assert.rejects(enable('x', { options: { prefix: 'p' } }), isRefusal(400, /prefixing/));
+  await assert.rejects(enable(''), isRefusal(400, /backend path must be specified/));
+  await assert.rejects(
+    call(auditPathRoute, 'delete', { path: { path: '' } }),
+    isRefusal(400, /must be specified/),
+  );
   assert.deepEqual(store.dump(), []);
   assert.deepEqual(lines, []);
 });
@@ -89,11 +86,11 @@ test("audit-hash returns the hash that the device's lines contain", async () => 
   assert.deepEqual(data, { hash: auditHmac(env.crypto, entry.salt)('hvs.x') });
   await assert.rejects(
     call(auditHashRoute, 'update', { path: { path: 'none' }, body: { input: 'x' } }),
-    refused(/^unknown audit backend "none\/"$/),
+    isRefusal(400, /^unknown audit backend "none\/"$/),
   );
   await assert.rejects(
     call(auditHashRoute, 'update', { path: { path: 'file' } }),
-    refused(/^the "input" parameter is empty$/),
+    isRefusal(400, /^the "input" parameter is empty$/),
   );
 });
 
@@ -113,6 +110,6 @@ test('audited request headers are added, shown and removed', async () => {
   await call(configAuditingRequestHeaderRoute, 'delete', { path });
   await assert.rejects(
     call(configAuditingRequestHeaderRoute, 'read', { path }),
-    refused(/^Could not find header in config$/),
+    isRefusal(400, /^Could not find header in config$/),
   );
 });

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CAPABILITY_PATHS_MAX } from '../../base/limits.ts';
 import { Memory } from '../../base/memory.ts';
-import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { getEntity, saveEntity } from '../../model/identity/entity.ts';
 import { entityForAlias } from '../../model/identity/testing/login.ts';
 import type { Caller } from '../../model/logical/context.ts';
@@ -13,9 +13,6 @@ import { createToken } from '../../model/tokens/create.ts';
 import { SPEC } from '../../model/tokens/testing/world.ts';
 import { handlerFixture } from '../kernel/testing/call.ts';
 import { capabilitiesAccessorRoute, capabilitiesRoute, capabilitiesSelfRoute } from './capabilities.ts';
-
-const refused = (message: string) => (error: unknown) =>
-  error instanceof Refusal && error.status === 400 && error.message === message;
 
 const cipher = { seal: (plaintext: Uint8Array) => plaintext, open: (sealed: Uint8Array) => sealed };
 
@@ -70,13 +67,13 @@ test('unknown tokens, accessors and missing paths are refused', async () => {
   const { call, token } = await world();
   const { text } = await token();
   const ask = (body: Record<string, unknown>) => call(capabilitiesRoute, 'update', { body });
-  await assert.rejects(ask({ paths: ['a'] }), refused('no token found'));
-  await assert.rejects(ask({ token: 'hvs.nobody', paths: ['a'] }), refused('invalid token'));
-  await assert.rejects(ask({ token: text }), refused('paths must be supplied'));
-  await assert.rejects(ask({ token: text, paths: [''] }), refused('missing path'));
+  await assert.rejects(ask({ paths: ['a'] }), isRefusal(400, 'no token found'));
+  await assert.rejects(ask({ token: 'hvs.nobody', paths: ['a'] }), isRefusal(400, 'invalid token'));
+  await assert.rejects(ask({ token: text }), isRefusal(400, 'paths must be supplied'));
+  await assert.rejects(ask({ token: text, paths: [''] }), isRefusal(400, 'missing path'));
   await assert.rejects(
     call(capabilitiesAccessorRoute, 'update', { body: { accessor: 'x', paths: ['a'] } }),
-    refused('invalid accessor'),
+    isRefusal(400, 'invalid accessor'),
   );
 });
 
@@ -89,11 +86,14 @@ test('a token whose entity is disabled is denied everything, and has no capabili
     await saveEntity(tx, { ...entity, disabled: true }, entity);
   });
   const byToken = call(capabilitiesRoute, 'update', { body: { token: text, paths: ['a'] } });
-  await assert.rejects(byToken, refused('invalid token'));
+  await assert.rejects(byToken, isRefusal(400, 'invalid token'));
   const byAccessor = { body: { accessor: entry.accessor, paths: ['a'] } };
-  await assert.rejects(call(capabilitiesAccessorRoute, 'update', byAccessor), refused('invalid token'));
+  await assert.rejects(
+    call(capabilitiesAccessorRoute, 'update', byAccessor),
+    isRefusal(400, 'invalid token'),
+  );
   const without = call(capabilitiesAccessorRoute, 'update', { body: { paths: ['a'] } });
-  await assert.rejects(without, refused('missing accessor'));
+  await assert.rejects(without, isRefusal(400, 'missing accessor'));
 });
 
 test('the number of paths in a capabilities request is limited', async () => {
@@ -104,5 +104,8 @@ test('the number of paths in a capabilities request is limited', async () => {
       body: { token: text, paths: Array.from({ length: count }, (_, i) => `a/${i}`) },
     });
   assert.equal(Object.keys((await ask(CAPABILITY_PATHS_MAX)).data ?? {}).length, CAPABILITY_PATHS_MAX);
-  await assert.rejects(ask(CAPABILITY_PATHS_MAX + 1), refused(`more than ${CAPABILITY_PATHS_MAX} paths`));
+  await assert.rejects(
+    ask(CAPABILITY_PATHS_MAX + 1),
+    isRefusal(400, `more than ${CAPABILITY_PATHS_MAX} paths`),
+  );
 });

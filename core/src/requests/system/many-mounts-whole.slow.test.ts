@@ -10,7 +10,7 @@ import { mountsForJob } from '../../model/mounts/walk.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 import { secretLocator } from './replication/stranded/stored-places.ts';
-import { type RequestOptions, systemNode } from './testing/system-node.ts';
+import { clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = Json & { readonly data: Record<string, Json> };
 
@@ -19,14 +19,7 @@ async function nodeWith(mounts: number) {
   const { rootToken } = await node.open();
   node.barrier.setCaching(true);
   await node.barrier.transact((tx) => storeNumbered(tx, mounts));
-  const asRoot = async (
-    operation: 'read' | 'update' | 'delete',
-    path: string,
-    asked: RequestOptions = {},
-  ) => {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
-    return { status, body: body as Body };
-  };
+  const asRoot = clientOf<Body>(node, rootToken);
   const mount = (path: string, more: Json = {}) =>
     asRoot('update', `sys/mounts/${path}`, { body: { type: 'kv', ...more } });
   return { ...node, asRoot, mount };

@@ -1,6 +1,7 @@
 /** Each setting of a mount or an audit device takes effect, or the response says that it does not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testDevice } from '../../model/audit/testing/device.ts';
 import type { Json } from '../../model/logical/request.ts';
 import type { AnyJson } from '../../testing/backends/pki.ts';
 import { Sites } from '../../testing/sites.ts';
@@ -12,11 +13,7 @@ const HASHED = /^hmac-sha256:/;
 async function audited() {
   const sites = new Sites();
   const lines: AnyJson[] = [];
-  sites.openAuditDevice = async () => ({
-    write: async (line) => void lines.push(JSON.parse(line)),
-    reopen: async () => undefined,
-    close: async () => undefined,
-  });
+  sites.openAuditDevice = async () => testDevice(async (line) => void lines.push(JSON.parse(line)));
   const site = await sites.add('a');
   await site.write('sys/audit/file', { type: 'file', options: { file_path: 'log' } });
   return { site, lines };

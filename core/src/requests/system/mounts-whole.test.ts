@@ -1,6 +1,7 @@
 /** Mounts and engines through the whole pipeline: tokens, policies, envelopes, one WAL entry per request. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { userpassRoutes } from '../../backends/auth/userpass/backend.ts';
 import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
@@ -8,10 +9,9 @@ import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
 import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import { expireDue } from '../../model/leases/testing/expire.ts';
 import { tokenDeps } from '../kernel/core.ts';
-import { type RequestOptions, systemNode } from './testing/system-node.ts';
+import { clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown> & { readonly data: Record<string, unknown> };
-type Operation = Parameters<Awaited<ReturnType<typeof systemNode>>['ask']>[0];
 
 async function node() {
   const made = await systemNode({}, [
@@ -22,10 +22,7 @@ async function node() {
     ...kvV2Routes,
   ]);
   const { rootToken } = await made.open();
-  const ask = async (operation: Operation, path: string, asked: RequestOptions = {}) => {
-    const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
-    return { status, body: body as Body };
-  };
+  const ask = clientOf<Body>(made, rootToken);
   await ask('update', 'sys/mounts/kv', { body: { type: 'kv' } });
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
   return { ...made, ask, rootToken };
@@ -41,7 +38,7 @@ test('sys/mounts repeats its data beside the envelope', async () => {
 
 test('one request is one WAL entry', async () => {
   const { ask, barrier } = await node();
-  const records = async (operation: Operation, path: string, asked: RequestOptions) => {
+  const records = async (operation: OperationName, path: string, asked: RequestOptions) => {
     const before = barrier.ledger.head().index;
     await ask(operation, path, asked);
     return barrier.ledger.head().index - before;

@@ -9,7 +9,6 @@ import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import { Memory } from '../../base/memory.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
-import { createAuditBroker } from '../../model/audit/devices.ts';
 import { newEntity, saveEntity } from '../../model/identity/entity.ts';
 import { getLease } from '../../model/leases/lease.ts';
 import { callerOf } from '../../model/logical/caller.ts';
@@ -18,7 +17,7 @@ import { findMount, storeMount } from '../../model/mounts/table.ts';
 import { createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
 import { tokenDeps } from '../kernel/core.ts';
-import { type RequestOptions, systemNode } from './testing/system-node.ts';
+import { auditTo, clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
 
 /** A stub engine whose responses the pipeline has to handle. */
 const answers = declare({
@@ -68,22 +67,9 @@ async function node() {
   const backends = BACKENDS.map((backend) => (backend.name === 'kv' ? { ...backend, secrets } : backend));
   const made = await systemNode({}, [...tokenRoutes, ...kvV2Routes, engine], { backends });
   const { rootToken } = await made.open();
-  const { env, core, barrier } = made;
   const lines: { type: string; request: { operation: string; path: string } }[] = [];
-  const device = {
-    write: async (line: string) => void lines.push(JSON.parse(line)),
-    reopen: async () => undefined,
-    close: async () => undefined,
-  };
-  const openDevice = async () => device;
-  const audit = createAuditBroker({ env, store: barrier, openDevice, openLocalRecord: undefined });
-  barrier.ledger.onChange((keys) => audit.changed(keys));
-  await audit.start();
-  Object.assign(core, { audit });
-  const ask = async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
-    const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
-    return { status, body: body as Body };
-  };
+  await auditTo(made, async (line) => void lines.push(JSON.parse(line)));
+  const ask = clientOf<Body>(made, rootToken);
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
   await ask('update', 'sys/mounts/engine', { body: { type: 'kv' } });
   return { ...made, ask, lines };

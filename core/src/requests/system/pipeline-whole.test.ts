@@ -1,15 +1,12 @@
 /** Tests the guarantees of the request pipeline for any endpoint, over a real ledger, where transactions do conflict. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
 import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
-import type { AuditDevice } from '../../model/audit/device.ts';
-import { createAuditBroker } from '../../model/audit/devices.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';
-import { type RequestOptions, systemNode } from './testing/system-node.ts';
+import { auditTo, clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
 
 type Body = {
   readonly data: Record<string, unknown>;
@@ -20,17 +17,9 @@ type Body = {
 
 async function node() {
   const made = await systemNode({}, [...tokenRoutes, ...kvV1Routes, ...kvV2Routes, ...identityRoutes]);
-  const { barrier, core, env } = made;
+  const { barrier, core } = made;
   const { rootToken } = await made.open();
   const lines: string[] = [];
-  const device: AuditDevice = {
-    async write(line) {
-      lines.push(line);
-    },
-    reopen: async () => undefined,
-    close: async () => undefined,
-  };
-  const openDevice = async () => device;
   /** Runs once in the next transaction of a request: before its steps, or after them and before its commit. */
   let meanwhile: { readonly when: 'before' | 'behind'; readonly act: () => Promise<unknown> } | undefined;
   const happens = async (when: 'before' | 'behind') => {
@@ -50,14 +39,9 @@ async function node() {
       });
     },
   };
-  const audit = createAuditBroker({ env, store: barrier, openDevice, openLocalRecord: undefined });
-  barrier.ledger.onChange((keys) => audit.changed(keys));
-  await audit.start();
-  Object.assign(core, { audit, store });
-  const ask = async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
-    const { status, body } = await made.ask(operation, path, { token: rootToken, ...asked });
-    return { status, body: body as Body };
-  };
+  await auditTo(made, async (line) => void lines.push(line));
+  Object.assign(core, { store });
+  const ask = clientOf<Body>(made, rootToken);
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
   return {
     ...made,

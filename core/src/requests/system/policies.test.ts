@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { parsePasswordPolicy } from '../../model/policy/password-policy.ts';
 import { createDefaultPolicies } from '../../model/policy/policies.ts';
@@ -20,8 +21,6 @@ const SETTINGS = {
   allow_wildcards_in_identity_templates: false,
   closed: false,
 };
-const refused = (status: number, message: string) => (error: unknown) =>
-  error instanceof Refusal && error.status === status && error.message === message;
 
 test('an ACL policy is written, listed, read and deleted; its name is folded with a warning', async () => {
   const { store, call } = handlerFixture();
@@ -54,16 +53,19 @@ test("invalid policies are refused with Vault's errors", async () => {
   const { call } = handlerFixture();
   const write = (name: string, body: object) =>
     call(policiesAclNameRoute, 'update', { path: { name }, body: { ...body } });
-  await assert.rejects(write('p', {}), refused(400, "'policy' parameter not supplied or empty"));
-  await assert.rejects(write('', { policy: RULES }), refused(400, 'policy name must be provided in the URL'));
-  await assert.rejects(write('ROOT', { policy: RULES }), refused(400, 'cannot update "root" policy'));
+  await assert.rejects(write('p', {}), isRefusal(400, "'policy' parameter not supplied or empty"));
+  await assert.rejects(
+    write('', { policy: RULES }),
+    isRefusal(400, 'policy name must be provided in the URL'),
+  );
+  await assert.rejects(write('ROOT', { policy: RULES }), isRefusal(400, 'cannot update "root" policy'));
   await assert.rejects(
     write('p', { policy: 'path "x" { capabilities = ["nope"] }' }),
-    refused(400, 'failed to parse policy: path "x": invalid capability "nope"'),
+    isRefusal(400, 'failed to parse policy: path "x": invalid capability "nope"'),
   );
   await assert.rejects(
     call(policiesAclNameRoute, 'delete', { path: { name: 'root' } }),
-    refused(400, 'cannot delete "root" policy'),
+    isRefusal(400, 'cannot delete "root" policy'),
   );
 });
 
@@ -105,7 +107,7 @@ test('a generated password follows its policy', async () => {
   assert.equal(seen.size, 50);
   await assert.rejects(
     call(policiesPasswordGenerateRoute, 'read', { path: { name: 'q' } }),
-    refused(404, 'policy does not exist'),
+    isRefusal(404, 'policy does not exist'),
   );
 });
 
@@ -145,7 +147,7 @@ test('a password policy is read as it was written, and deleted', async () => {
   assert.deepEqual(await call(policiesPasswordNameRoute, 'delete', { path }), { status: 204 });
   await assert.rejects(
     call(policiesPasswordNameRoute, 'read', { path }),
-    refused(404, 'policy does not exist'),
+    isRefusal(404, 'policy does not exist'),
   );
   assert.deepEqual((await call(policiesPasswordRoute, 'list')).data, { keys: [] });
 });
@@ -160,5 +162,5 @@ test('the legacy field rules is used only without policy, and an empty policy is
   assert.equal(await shown(), RULES);
   await write({ policy: '', rules: 'path "b" {}' });
   assert.equal(await shown(), 'path "b" {}');
-  await assert.rejects(write({}), refused(400, "'policy' parameter not supplied or empty"));
+  await assert.rejects(write({}), isRefusal(400, "'policy' parameter not supplied or empty"));
 });

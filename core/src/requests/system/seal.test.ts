@@ -3,17 +3,13 @@ import { describe, test } from 'node:test';
 import { fromHex, toBase64 } from '../../base/bytes.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { newUnsealKey } from '../../storage/seal/share-set.ts';
-import { systemNode } from './testing/system-node.ts';
+import { refused, systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown>;
 
 /** The DR operation token that the test node accepts. */
 const DR_TOKEN = 'batch-dr-token';
 const DENIED_BY_POLICY = '1 error occurred:\n\t* permission denied\n\n';
-
-function refused(answer: { status: number; body: unknown }, status: number, message: string): void {
-  assert.deepEqual([answer.status, answer.body], [status, { errors: [message] }]);
-}
 
 describe('sys/init', () => {
   test('says whether the cluster is initialised, without an envelope and in every state', async () => {

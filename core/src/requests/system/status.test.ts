@@ -2,16 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NodeState } from '@holdfast/api';
 import { putJson } from '../../storage/barrier/json-entry.ts';
-import { systemNode } from './testing/system-node.ts';
+import { refused, systemNode } from './testing/system-node.ts';
 import { recordVersion } from './version-history.ts';
 
 type Body = Record<string, unknown>;
 
 const PATH_DISABLED = 'path disabled in replication DR secondary mode';
-
-function refused(answer: { status: number; body: unknown }, status: number, message: string): void {
-  assert.deepEqual([answer.status, answer.body], [status, { errors: [message] }]);
-}
 
 describe('sys/health', () => {
   test("the status code reflects the node's state, and a parameter overrides it", async () => {

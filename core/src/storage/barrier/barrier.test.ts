@@ -4,6 +4,7 @@ import { type Bytes, text, toHex, utf8 } from '../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { testEnv, untilIdle } from '../../base/testing/env.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import { prefixEnd, type StorageEngine } from '../engine/engine.ts';
 import { MemoryDisk } from '../engine/memory.ts';
 import { heldEngine, open, wrapped } from '../ledger/testing/world.ts';
@@ -34,8 +35,7 @@ const get = (store: Store, key: string) =>
     return value && text(value);
   });
 
-const isSealed = (error: unknown) =>
-  error instanceof Refusal && error.status === 503 && error.message === 'Vault is sealed';
+const isSealed = isRefusal(503, 'Vault is sealed');
 
 /** Returns everything on the disk and in the WAL as one string, to search for plaintext. */
 function everything(disk: MemoryDisk): string {
@@ -82,7 +82,7 @@ describe('initialize', () => {
     assert.equal(results.filter(({ status }) => status === 'fulfilled').length, 1);
     await assert.rejects(
       one.initialize(ROOT_KEY, async () => undefined),
-      (error) => error instanceof Refusal && error.status === 400,
+      isRefusal(400),
     );
     assert.equal(ledger.head().index, 1);
   });
@@ -118,10 +118,7 @@ describe('a sealed barrier', () => {
     assert.throws(() => barrier.cipher.seal(utf8('x'), utf8('')), isSealed);
     assert.throws(() => barrier.cipher.open(utf8('x'), utf8('')), isSealed);
     for (const wrong of [new Uint8Array(32), ROOT_KEY.slice(1), new Uint8Array(0)]) {
-      await assert.rejects(
-        barrier.unseal(wrong),
-        (error) => error instanceof Refusal && error.status === 400,
-      );
+      await assert.rejects(barrier.unseal(wrong), isRefusal(400));
       assert.equal(await barrier.verifyRootKey(wrong), false);
       assert.equal(barrier.sealed(), true);
     }
@@ -289,7 +286,7 @@ describe('what is stored', () => {
         tx.put('shared/small', utf8('x'));
         tx.put('shared/large', large);
       }),
-      (error) => error instanceof Refusal && error.status === 413,
+      isRefusal(413),
     );
     assert.equal(ledger.head().index, index);
     await barrier.transact(async (tx) => tx.put('shared/large', large.slice(1)));
@@ -599,20 +596,16 @@ describe('list and scan', () => {
   it('skips the contents of folders and reads no values', async () => {
     let entries = 0;
     let bytes = 0;
-    const { barrier } = await unsealed((engine) => ({
-      type: engine.type,
-      limits: engine.limits,
-      get: (key) => engine.get(key),
-      range: async (range) => {
-        const found = await engine.range(range);
-        entries += found.length;
-        for (const { value } of found) bytes += value.length;
-        return found;
-      },
-      acquire: () => engine.acquire(),
-      commit: (writes, fence) => engine.commit(writes, fence),
-      close: () => engine.close(),
-    }));
+    const { barrier } = await unsealed((engine) =>
+      wrapped(engine, {
+        range: async (range) => {
+          const found = await engine.range(range);
+          entries += found.length;
+          for (const { value } of found) bytes += value.length;
+          return found;
+        },
+      }),
+    );
     for (let folder = 0; folder < 3; folder++) {
       await barrier.transact(async (tx) => {
         for (let i = 0; i < 2000; i++) tx.put(`shared/dir/f${folder}/${i}`, utf8('x'));
@@ -801,10 +794,7 @@ describe('a follower', () => {
     assert.equal(await get(follower, 'shared/b'), '2');
     await primary.barrier.transact((tx) => primary.barrier.changeRootKey(tx, new Uint8Array(32).fill(7)));
     await ledger.apply(await primary.ledger.read(ledger.head().index + 1, 1e9));
-    await assert.rejects(
-      follower.reloadKeyring(),
-      (error) => error instanceof Refusal && error.status === 400,
-    );
+    await assert.rejects(follower.reloadKeyring(), isRefusal(400));
     assert.equal(await get(follower, 'shared/b'), '2', 'it goes on with what it has');
   });
 
@@ -927,18 +917,14 @@ describe('a follower', () => {
 describe('the cache', () => {
   const counting = async () => {
     let reads = 0;
-    const made = await unsealed((engine) => ({
-      type: engine.type,
-      limits: engine.limits,
-      get: (key) => {
-        reads += 1;
-        return engine.get(key);
-      },
-      range: (range) => engine.range(range),
-      acquire: () => engine.acquire(),
-      commit: (writes, fence) => engine.commit(writes, fence),
-      close: () => engine.close(),
-    }));
+    const made = await unsealed((engine) =>
+      wrapped(engine, {
+        get: (key) => {
+          reads += 1;
+          return engine.get(key);
+        },
+      }),
+    );
     return { ...made, reads: () => reads };
   };
 

@@ -1,20 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { toBase64, toHex, utf8 } from '../../base/bytes.ts';
-import { SealedSite } from '../../testing/seal-node.ts';
+import { autoSealedSite, SealedSite } from '../../testing/seal-node.ts';
 import { SEALED_ROOT_KEY, WRAPPED_ROOT_KEY } from '../barrier/barrier.ts';
 import { SEAL_CALL_MS_MAX } from './seal-calls.ts';
 import { METERED_WRAP_MS, SEAL_CHECK_MS, SEAL_RETRY_MS } from './seal-checks.ts';
 import { sealsOf, TestKeyService } from './testing/key-service.ts';
 
 const BACKEND_STATUS = 'sys/seal-backend-status';
-
-async function setUp(init = {}) {
-  const site = new SealedSite();
-  const kms = new TestKeyService(site.env);
-  await site.begin(kms.wrapper(), init);
-  return { site, kms };
-}
 
 describe('init under an auto seal', () => {
   test('returns recovery keys, and the node is unsealed when it answers', async () => {
@@ -62,7 +55,7 @@ describe('init under an auto seal', () => {
   });
 
   test('stores the root key only in encrypted form, and does not replicate the wrapped copy', async () => {
-    const { site } = await setUp();
+    const { site } = await autoSealedSite();
     const { barrier } = site.core;
     const stored = await barrier.ledger.begin().get(WRAPPED_ROOT_KEY);
     assert.ok(stored && !toHex(stored).includes(toHex(utf8(toBase64(barrier.rootKey())))));
@@ -73,13 +66,13 @@ describe('init under an auto seal', () => {
 
 describe('a start', () => {
   test('unseals by itself', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     await site.start(kms.wrapper());
     assert.ok(await site.serves());
   });
 
   test('waits while the key service is away, says why once, and unseals when it is back', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     kms.state = 'unreachable';
     await site.start(kms.wrapper());
     await site.pass(4 * SEAL_RETRY_MS);
@@ -96,7 +89,7 @@ describe('a start', () => {
   });
 
   test('with a hanging key service reports its status, takes recovery keys and shuts down', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     kms.state = 'hanging';
     await site.start(kms.wrapper());
     assert.deepEqual(await site.status('sealed'), [true]);
@@ -113,7 +106,7 @@ describe('a start', () => {
 
 describe('a node that an operator sealed', () => {
   test('stays sealed until a quorum of recovery keys unseals it through the key service', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     await site.write('sys/seal');
     await site.pass(2 * SEAL_CHECK_MS);
     assert.deepEqual(await site.status('sealed', 'seal_state'), [true, 'sealed-by-operator']);
@@ -126,7 +119,7 @@ describe('a node that an operator sealed', () => {
   });
 
   test('is not unsealed by wrong recovery keys, but by a restart', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     await site.write('sys/seal');
     const { errors } = await site.submit('sys/unseal', {}, ['11'.repeat(33), '22'.repeat(33)]);
     assert.match(errors, /failed to verify recovery key/);
@@ -136,7 +129,7 @@ describe('a node that an operator sealed', () => {
 });
 
 test('a node that sealed itself unseals at the next retry', async () => {
-  const { site } = await setUp();
+  const { site } = await autoSealedSite();
   await site.core.seal.seal();
   await site.pass(SEAL_RETRY_MS - 1000);
   assert.deepEqual(await site.status('sealed'), [true]);
@@ -146,7 +139,7 @@ test('a node that sealed itself unseals at the next retry', async () => {
 
 describe('a lost key service', () => {
   test('makes a plain unseal name the command, and count nothing', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     kms.state = 'key-unusable';
     await site.start(kms.wrapper());
     const { status, errors } = await site.unseal();
@@ -156,7 +149,7 @@ describe('a lost key service', () => {
   });
 
   test('is replaced by recovery keys, and the status says so until the service is back', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     kms.state = 'unreachable';
     await site.start(kms.wrapper());
     assert.equal((await site.unseal({ recover: true })).json['unsealed_with_recovery_keys'], true);
@@ -171,7 +164,7 @@ describe('a lost key service', () => {
   });
 
   test('needs the consent of every key holder to the recovery', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     await site.write('sys/seal');
     await site.write('sys/unseal', { key: site.keys[0] });
     kms.state = 'unreachable';
@@ -183,7 +176,7 @@ describe('a lost key service', () => {
 
   for (const type of ['transit', 'awskms']) {
     test(`is followed by a new ${type} seal after one recovery`, async () => {
-      const { site } = await setUp();
+      const { site } = await autoSealedSite();
       const next = new TestKeyService(site.env, type);
       await site.start(next.wrapper());
       assert.deepEqual(await site.status('sealed'), [true]);
@@ -195,7 +188,7 @@ describe('a lost key service', () => {
   }
 
   test('is followed by a Shamir seal only on request', async () => {
-    const { site } = await setUp();
+    const { site } = await autoSealedSite();
     await site.start();
     await site.unseal({ recover: true });
     await site.pass(SEAL_CHECK_MS);
@@ -208,7 +201,7 @@ describe('a lost key service', () => {
   });
 
   test('or a damaged wrapped root key is repaired by a recovery', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     await site.core.barrier.transact(async (tx) => tx.put(WRAPPED_ROOT_KEY, utf8('{"vers')));
     await site.start(kms.wrapper());
     assert.match(String(await site.status('seal_reason')), /the wrapped root key is damaged/);
@@ -221,7 +214,7 @@ describe('a lost key service', () => {
 
 describe('strict recovery keys', () => {
   test('authorize an unseal, but decrypt nothing', async () => {
-    const { site, kms } = await setUp({ recovery_strict: true });
+    const { site, kms } = await autoSealedSite({ recovery_strict: true });
     const verifier = await site.core.barrier.ledger.begin().get(SEALED_ROOT_KEY);
     assert.deepEqual([verifier?.[0], verifier?.length], [2, 1 + 12 + 16], 'a version, a nonce and a tag');
     await site.write('sys/seal');
@@ -234,7 +227,7 @@ describe('strict recovery keys', () => {
   });
 
   test('cannot be enabled later, but a stanza that requests them forbids a recovery on this node', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     site.seals = { ...site.seals, strictRecovery: true };
     await site.pass(SEAL_RETRY_MS);
     assert.equal(site.logged('were not created strict'), 1);
@@ -278,7 +271,7 @@ describe('the regular check', () => {
   });
 
   test('reports an expired token before a restart needs it, and a reloaded one ends that', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     const backend = { name: 'transit', type: 'transit', configured: true, disabled: false, healthy: true };
     assert.deepEqual((await site.send('read', BACKEND_STATUS)).json, {
       healthy: true,
@@ -313,7 +306,7 @@ describe('the regular check', () => {
   });
 
   test('adopts a rotated service key, so that the old version can be deleted', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     const { index } = site.core.barrier.ledger.head();
     kms.rotate();
     await site.pass(3 * SEAL_CHECK_MS);
@@ -327,7 +320,7 @@ describe('the regular check', () => {
   });
 
   test('adopts another key that a reload names', async () => {
-    const { site } = await setUp();
+    const { site } = await autoSealedSite();
     const other = new TestKeyService(site.env);
     site.seals = sealsOf(other.wrapper());
     await site.pass(SEAL_RETRY_MS);
@@ -336,7 +329,7 @@ describe('the regular check', () => {
   });
 
   test('keeps the stored copy when the new key encrypts but does not decrypt', async () => {
-    const { site, kms } = await setUp();
+    const { site, kms } = await autoSealedSite();
     const other = new TestKeyService(site.env);
     other.encryptsOnly = true;
     site.seals = sealsOf(other.wrapper());

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
 import { type Bytes, fromBase64, fromHex, text, toBase64, toHex, utf8 } from '../../base/bytes.ts';
-import { Refusal } from '../../base/refusal.ts';
 import { type TestEnv, testEnv } from '../../base/testing/env.ts';
+import { refusal } from '../../base/testing/refusal.ts';
 import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../barrier/barrier.ts';
 import type { Tx } from '../barrier/store.ts';
 import type { InitOptions, SealHooks } from './control.ts';
@@ -47,14 +47,6 @@ function share(shares: readonly Bytes[], i: number): Bytes {
   const one = shares[i];
   assert.ok(one);
   return one.slice();
-}
-
-function refusal(status: number, ...messages: readonly string[]) {
-  return (error: unknown) => {
-    assert.ok(error instanceof Refusal, String(error));
-    assert.deepEqual([error.status, error.errors], [status, messages]);
-    return true;
-  };
 }
 
 describe('init', () => {

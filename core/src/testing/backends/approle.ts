@@ -1,9 +1,8 @@
 /** A whole node with AppRole at `auth/approle`, for tests that log machines in. */
 import assert from 'node:assert/strict';
-import type { OperationName } from '@holdfast/api';
 import { approleRoutes } from '../../backends/auth/approle/backend.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
+import { flatClientOf, type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 
 export type Answer = {
   readonly status: number;
@@ -20,11 +19,7 @@ export async function approleWorld() {
   const node = await systemNode({}, [...tokenRoutes, ...approleRoutes]);
   const { rootToken } = await node.open();
 
-  /** Sends a request, by default with the root token. */
-  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
-    return { ...(body === '' ? {} : (body as object)), status } as Answer;
-  }
+  const ask = flatClientOf<Answer>(node, rootToken);
   const at = (path: string) => `auth/approle/${path}`;
   const write = (path: string, body: RequestOptions['body'] = {}, asked: RequestOptions = {}) =>
     ask('update', at(path), { body, ...asked });

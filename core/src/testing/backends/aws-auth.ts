@@ -1,6 +1,5 @@
 /** A node with an AWS auth method, and an AWS account in memory. */
 import assert from 'node:assert/strict';
-import type { OperationName } from '@holdfast/api';
 import { signedLogin } from '@holdfast/api/aws-login';
 import { awsAuthRoutes } from '../../backends/auth/aws/backend.ts';
 import { DIGESTS } from '../../backends/auth/aws/testing/signer.ts';
@@ -11,7 +10,7 @@ import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { ACCOUNT_ID, FakeAws } from '../../base/testing/aws.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
-import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
+import { flatClientOf, systemNode } from '../../requests/system/testing/system-node.ts';
 import type { Answer } from './jwt.ts';
 
 export const INSTANCE_ID = 'i-0123456789abcdef0';
@@ -77,10 +76,7 @@ export async function awsWorld() {
   const mounts = testMounts({ env, store: barrier, outside, role: createScope().signal });
   Object.assign(node.core, { mounts });
 
-  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
-    return { ...(body as object), status } as Answer;
-  }
+  const ask = flatClientOf<Answer>(node, rootToken);
   const write = (path: string, body: object = {}) => ask('update', `auth/aws/${path}`, { body: { ...body } });
   const must = async (path: string, body: object = {}) => {
     const answer = await write(path, body);

@@ -1,15 +1,12 @@
 /** An identity store with two auth methods, for the tests of its endpoints. */
 import assert from 'node:assert/strict';
 import { entityRoute } from '../../backends/engines/identity/entity.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { isRefusal } from '../../base/testing/refusal.ts';
 import type { Route } from '../../model/logical/context.ts';
 import { storeMount } from '../../model/mounts/table.ts';
 import { handlerFixture, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
 
-export const refused =
-  (message: RegExp) =>
-  (error: unknown): boolean =>
-    error instanceof Refusal && error.status === 400 && message.test(error.message);
+export const refused = (message: RegExp) => isRefusal(400, message);
 
 export async function identityWorld() {
   const { store, call, env } = handlerFixture();

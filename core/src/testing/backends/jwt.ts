@@ -1,6 +1,5 @@
 /** A whole node with the jwt auth method at `auth/jwt` and `auth/oidc`, and a fake issuer. */
 import assert from 'node:assert/strict';
-import type { OperationName } from '@holdfast/api';
 import { signer, testIssuer } from '../../backends/auth/jose/testing/issuer.ts';
 import { jwtRoutes } from '../../backends/auth/jwt/backend.ts';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
@@ -9,7 +8,7 @@ import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { unreachableOutside } from '../../base/testing/outside.ts';
 import { testMounts } from '../../requests/kernel/testing/mounts.ts';
-import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
+import { flatClientOf, type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
 
 export type Answer = {
   readonly status: number;
@@ -35,14 +34,7 @@ export async function jwtWorld() {
   // The test node has no external services of its own.
   Object.assign(node.core, { mounts });
 
-  /** Sends a request, by default with the root token. */
-  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
-    return {
-      ...(body === '' ? {} : typeof body === 'string' ? { body } : (body as object)),
-      status,
-    } as Answer;
-  }
+  const ask = flatClientOf<Answer>(node, rootToken);
   const write = (path: string, body: RequestOptions['body'] = {}) => ask('update', `auth/${path}`, { body });
   const login = (body: RequestOptions['body'], remoteAddress = '192.0.2.1') =>
     ask('update', 'auth/jwt/login', { token: '', body: { ...body }, remoteAddress });

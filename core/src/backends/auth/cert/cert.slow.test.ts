@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperationName } from '@holdfast/api';
 import { concat, toBase64, utf8 } from '../../../base/bytes.ts';
 import { element } from '../../../base/der.ts';
 import type { HttpReply, OutboundRequest, Outside } from '../../../base/outside.ts';
@@ -18,7 +17,11 @@ import {
   type TestCertificate,
 } from '../../../base/x509/testing/authority.ts';
 import { runJobs } from '../../../requests/kernel/testing/mounts.ts';
-import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
+import {
+  flatClientOf,
+  type RequestOptions,
+  systemNode,
+} from '../../../requests/system/testing/system-node.ts';
 import { tokenRoutes } from '../token/routes.ts';
 import { certBackend, certRoutes } from './backend.ts';
 
@@ -71,10 +74,7 @@ async function certWorld(role: object = {}) {
   };
   const node = await systemNode({}, [...tokenRoutes, ...certRoutes], { outside: reachable });
   const { rootToken } = await node.open();
-  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
-    return { ...(body as object), status } as Answer;
-  }
+  const ask = flatClientOf<Answer>(node, rootToken);
   const write = (path: string, body: object) => ask('update', `${PATH}/${path}`, { body: { ...body } });
   const fetchNewer = () =>
     runJobs(certBackend, { env: node.env, store: node.core.store, outside: reachable });

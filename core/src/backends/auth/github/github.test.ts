@@ -1,41 +1,35 @@
 /** GitHub logins through the whole pipeline, with an API in memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperationName } from '@holdfast/api';
 import { utf8 } from '../../../base/bytes.ts';
 import type { HttpReply, OutboundRequest } from '../../../base/outside.ts';
-import { createScope } from '../../../base/scope.ts';
 import { waitedFor } from '../../../base/testing/env.ts';
-import { unreachableOutside } from '../../../base/testing/outside.ts';
-import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
-import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
+import { reply, unreachableOutside } from '../../../base/testing/outside.ts';
+import {
+  flatClientOf,
+  type RequestOptions,
+  systemNode,
+} from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { tokenRoutes } from '../token/routes.ts';
 import { githubRoutes } from './backend.ts';
-import { ACME, ANNS_TOKEN, RIVAL, reply, testGitHub } from './testing/github.ts';
+import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from './testing/github.ts';
 
 const URL = 'https://github.test/api/v3';
 
 async function githubWorld(config: object = {}) {
-  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...githubRoutes]);
-  const { rootToken } = await node.open();
   const github = testGitHub(URL);
   /** Answers in GitHub's place, unless it returns undefined. */
   const link = { answer: async (_url: string): Promise<HttpReply | undefined> => undefined };
   const http = async (question: OutboundRequest) =>
     (await link.answer(question.url)) ?? github.answer(question);
   const outside = { ...unreachableOutside, http };
-  const mounts = testMounts({ env: node.env, store: node.barrier, outside, role: createScope().signal });
-  Object.assign(node.core, { mounts });
+  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...githubRoutes], { outside });
+  const { rootToken } = await node.open();
 
-  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
-    const { status, body } = await waitedFor(
-      node.env,
-      node.ask(operation, path, { token: rootToken, ...asked }),
-    );
-    return { ...(body as object), status } as Answer;
-  }
+  const send = flatClientOf<Answer>(node, rootToken);
+  const ask: typeof send = (...request) => waitedFor(node.env, send(...request));
   const post = (path: string, body: object, asked: RequestOptions = {}) =>
     ask('update', path, { body: { ...body }, ...asked });
   const write = (path: string, body: object, asked?: RequestOptions) =>

@@ -1,12 +1,11 @@
 /** Logins of service accounts through the whole pipeline, reviewed by an API server in memory. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperationName } from '@holdfast/api';
 import type { ConnectionOwner } from '../../../base/connection-owner.ts';
 import type { Outside, PodFiles } from '../../../base/outside.ts';
 import { createScope } from '../../../base/scope.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
-import { type RequestOptions, systemNode } from '../../../requests/system/testing/system-node.ts';
+import { flatClientOf, systemNode } from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
 import { identityRoutes } from '../../engines/identity/routes.ts';
 import { signer } from '../jose/testing/issuer.ts';
@@ -43,10 +42,7 @@ async function kubernetesWorld(config: object = {}, role: object = {}) {
   });
   const key = await signer(env.crypto, 'RS256');
 
-  async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Answer> {
-    const { status, body } = await node.ask(operation, path, { token: rootToken, ...asked });
-    return { ...(body as object), status } as Answer;
-  }
+  const ask = flatClientOf<Answer>(node, rootToken);
   const write = (path: string, body: object) => ask('update', `${PATH}/${path}`, { body: { ...body } });
   /** The token of a pod that runs as `name`. */
   function tokenOf(name: string, namespace = 'team-a', more: object = {}): Promise<string> {

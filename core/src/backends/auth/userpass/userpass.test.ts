@@ -1,14 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
+import { isRefusal } from '../../../base/testing/refusal.ts';
 import { handlerFixture } from '../../../requests/kernel/testing/call.ts';
 import { loginRoute } from './login.ts';
 import { passwordRoute, policiesRoute, userRoute, usersRoute } from './users.ts';
-
-const refused = (status: number, message: string | RegExp) => (error: unknown) =>
-  error instanceof Refusal &&
-  error.status === status &&
-  (typeof message === 'string' ? error.message === message : message.test(error.message));
 
 /** A fixture with a fast bcrypt stub that counts its calls. One test below uses real bcrypt. */
 function world() {
@@ -73,7 +69,7 @@ test('the right password grants what the user was given, under the name in lower
 test('CVE-2025-6011: a wrong password, an unknown user and an over-long password cost a comparison and look alike', async () => {
   const { write, login, compared } = world();
   await write('ann', { password: 'secret' });
-  const answer = refused(400, 'invalid username or password');
+  const answer = isRefusal(400, 'invalid username or password');
   await assert.rejects(login('ann', 'wrong'), answer);
   await assert.rejects(login('nobody', 'secret'), answer);
   await assert.rejects(login('ann', 'secret'.padEnd(73, 'x')), answer);
@@ -82,7 +78,7 @@ test('CVE-2025-6011: a wrong password, an unknown user and an over-long password
   assert.equal(compared[0], compared[2]);
   assert.equal(compared[0], compared[3]);
   assert.match(compared[1] ?? '', /^\$2b\$10\$/);
-  await assert.rejects(login('ann', ''), refused(400, 'missing password'));
+  await assert.rejects(login('ann', ''), isRefusal(400, 'missing password'));
 });
 
 test('with real bcrypt: the password logs in, a hash may be supplied, and the dummy hash matches no password', async () => {
@@ -92,16 +88,16 @@ test('with real bcrypt: the password logs in, a hash may be supplied, and the du
     call(loginRoute, 'update', { path: { username }, body: { password } });
   await user({ password: 'secret' });
   assert.notEqual((await login('ann', 'secret')).grant, undefined);
-  await assert.rejects(login('ann', 'Secret'), refused(400, 'invalid username or password'));
+  await assert.rejects(login('ann', 'Secret'), isRefusal(400, 'invalid username or password'));
   await user({ password_hash: await env.crypto.passwordHash('other', 4, { queueKey: 'test' }) });
   assert.notEqual((await login('ann', 'other')).grant, undefined);
-  await assert.rejects(login('nobody', 'other'), refused(400, 'invalid username or password'));
+  await assert.rejects(login('nobody', 'other'), isRefusal(400, 'invalid username or password'));
 });
 
 test('a login from outside of the bound ranges is denied', async () => {
   const { write, login } = world();
   await write('ann', { password: 'secret', token_bound_cidrs: ['10.0.0.0/8'] });
-  await assert.rejects(login('ann', 'secret'), refused(403, 'permission denied'));
+  await assert.rejects(login('ann', 'secret'), isRefusal(403, 'permission denied'));
   assert.deepEqual((await login('ann', 'secret', '10.1.2.3')).grant?.boundCidrs, ['10.0.0.0/8']);
 });
 
@@ -143,7 +139,7 @@ test('old field names set the new ones and are shown while they are used', async
 
 test('a change without a password keeps it; a new user needs one', async () => {
   const { write, login } = world();
-  await assert.rejects(write('ann', { token_ttl: 1 }), refused(400, 'missing password'));
+  await assert.rejects(write('ann', { token_ttl: 1 }), isRefusal(400, 'missing password'));
   await write('ann', { password: 'secret' });
   await write('ann', { token_ttl: '2h' });
   assert.equal((await login('ann', 'secret')).grant?.ttlMs, 7_200_000);
@@ -170,15 +166,15 @@ test('invalid values are refused and change nothing', async () => {
   ] as const) {
     await assert.rejects(
       write('ann', { password: 'secret', ...body }),
-      refused(400, message),
+      isRefusal(400, message),
       JSON.stringify(body),
     );
   }
   const ofCost = (cost: string) => ({ password_hash: `$2b$${cost}$${'.'.repeat(53)}` });
   for (const body of [{ password_hash: 'x' }, ofCost('03'), ofCost('32')]) {
-    await assert.rejects(write('ann', body), refused(400, /not a valid bcrypt hash/));
+    await assert.rejects(write('ann', body), isRefusal(400, /not a valid bcrypt hash/));
   }
-  await assert.rejects(write('ann', ofCost('16')), refused(400, /cost 16; the maximum is 15/));
+  await assert.rejects(write('ann', ofCost('16')), isRefusal(400, /cost 16; the maximum is 15/));
   assert.equal(await read('ann'), undefined);
   assert.deepEqual(store.dump(), keys);
 });
@@ -187,14 +183,14 @@ test('password and policies of an existing user are set on their own', async () 
   const { write, read, login, call } = world();
   await write('ann', { password: 'one', token_ttl: 60 });
   await call(passwordRoute, 'update', { path: { username: 'ANN' }, body: { password: 'two' } });
-  await assert.rejects(login('ann', 'one'), refused(400, 'invalid username or password'));
+  await assert.rejects(login('ann', 'one'), isRefusal(400, 'invalid username or password'));
   await call(policiesRoute, 'update', { path: { username: 'Ann' }, body: { policies: 'p,q' } });
   const { grant } = await login('ann', 'two');
   assert.deepEqual([grant?.policies, grant?.ttlMs], [['p', 'q'], 60_000]);
   assert.deepEqual((await read('ann'))?.['policies'], ['p', 'q']);
   for (const route of [passwordRoute, policiesRoute]) {
     const stranger = { path: { username: 'bob' }, body: { password: 'x', policies: 'p' } };
-    await assert.rejects(call(route, 'update', stranger), refused(400, 'username does not exist'));
+    await assert.rejects(call(route, 'update', stranger), isRefusal(400, 'username does not exist'));
   }
 });
 
@@ -202,14 +198,14 @@ test('a password that is missing, and a name that is too long, are refused', asy
   const { write, login, call } = world();
   await write('ann', { password: 'one' });
   const change = call(passwordRoute, 'update', { path: { username: 'ann' }, body: {} });
-  await assert.rejects(change, refused(400, 'missing password'));
+  await assert.rejects(change, isRefusal(400, 'missing password'));
   assert.equal((await login('ann', 'one')).grant?.displayName, 'ann');
   await write('a'.repeat(512), { password: 'x' });
   await assert.rejects(
     write('a'.repeat(513), { password: 'x' }),
-    refused(400, 'username length exceeds 512 bytes'),
+    isRefusal(400, 'username length exceeds 512 bytes'),
   );
-  await assert.rejects(login('ann', ''), refused(400, 'missing password'));
+  await assert.rejects(login('ann', ''), isRefusal(400, 'missing password'));
 });
 
 test('policies may be set by either name, the new one winning; neither changes none', async () => {
@@ -241,7 +237,7 @@ test('users are listed and deleted', async () => {
   });
   await call(userRoute, 'delete', { path: { username: 'BOB' } });
   assert.deepEqual(await call(usersRoute, 'list'), { data: { keys: ['ann'] } });
-  await assert.rejects(login('bob', 'x'), refused(400, 'invalid username or password'));
+  await assert.rejects(login('bob', 'x'), isRefusal(400, 'invalid username or password'));
 });
 
 test('a write requires the create capability while the user does not exist', async () => {
@@ -273,7 +269,7 @@ test('a password that is changed during the comparison does not log in', async (
       return matches;
     },
   });
-  await assert.rejects(login('ann', 'old'), refused(400, 'invalid username or password'));
+  await assert.rejects(login('ann', 'old'), isRefusal(400, 'invalid username or password'));
 });
 
 test("a comparison counts against the queue share of the client's address", async () => {

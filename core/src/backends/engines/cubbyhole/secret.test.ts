@@ -1,31 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Caller } from '../../../model/logical/context.ts';
+import { SPEC } from '../../../model/tokens/testing/world.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { mountedFixture } from '../../../requests/kernel/testing/mounted.ts';
 
 function callerWith(id: string, type: TokenEntry['type'] = 'service'): Caller {
   const token: TokenEntry = {
+    ...SPEC,
     type,
     id,
     accessor: 'accessor',
-    parent: '',
-    policies: ['default'],
-    path: 'auth/token/create',
-    displayName: 'token',
-    metadata: {},
     creationTime: 0,
     expireTime: undefined,
     creationTtlMs: 0,
-    explicitMaxTtlMs: 0,
-    periodMs: 0,
-    renewable: true,
-    numUses: 0,
-    role: '',
-    entityId: '',
-    boundCidrs: [],
-    noIdentityPolicies: false,
-    mountPath: 'auth/token/',
     lastRenewalTime: undefined,
   };
   const acl: Caller['acl'] = {

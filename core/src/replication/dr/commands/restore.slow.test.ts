@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NoFreeSpace } from '../../../storage/engine/engine.ts';
 import { memoryEngine } from '../../../storage/engine/memory.ts';
-import { pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import { follow, pairInSync, promote } from '../../testing/pair.ts';
 import { restore, snapshotOf } from '../../testing/snapshot.ts';
 import { World } from '../../testing/world.ts';
 
@@ -65,8 +65,7 @@ test('a primary that was restored while its successor could not reach it is fenc
   await world.until('a is fenced', () => a.replication.fenced());
   assert.equal(b.replication.fenced(), false);
   await a.command((replication) => replication.demote());
-  await updatePrimary(b, a, 'a');
-  await world.until('a follows', () => a.inSync(b));
+  await follow(b, a, 'a');
   assert.equal(await a.read('by/the/successor'), 'y');
   assert.ok((await a.replication.strandedSets()).length > 0);
   await world.close();
@@ -157,8 +156,7 @@ test('a copy that is restored at another address does not serve beside the livin
   await c.restart(a.rootKey);
   assert.equal(c.replication.fenced(), true, 'a restart changes nothing');
   await c.command((replication) => replication.demote());
-  await updatePrimary(a, c, 'c');
-  await world.until('the copy follows', () => c.inSync(a));
+  await follow(a, c, 'c');
   await world.close();
 });
 
@@ -226,8 +224,7 @@ test('a primary that was down while its copy began to serve is fenced before it 
     const serving = (await a.status())['serving'] as { api_address: string };
     assert.equal(serving.api_address, 'https://c.test:8200');
     await a.command((replication) => replication.demote());
-    await updatePrimary(c, a, 'a');
-    await world.until('a follows', () => a.inSync(c));
+    await follow(c, a, 'a');
     assert.equal(await a.read('of/the/copy'), 'y');
     const [set] = await a.replication.strandedSets();
     assert.deepEqual([set?.records, set?.complete], [1, true]);
@@ -262,8 +259,7 @@ test('a copy learns of the successor of its original, also when the original fol
   await promote(b);
   await world.until('a is fenced', () => a.replication.fenced());
   await a.command((replication) => replication.demote());
-  await updatePrimary(b, a, 'a');
-  await world.until('a follows', () => a.inSync(b));
+  await follow(b, a, 'a');
   await b.halt();
   await b.restart(a.rootKey);
   const c = await world.cluster('c');
@@ -289,8 +285,7 @@ test('a copy that could not reach the living primary stops it as soon as both se
   await world.until('a is fenced', () => a.replication.fenced());
   assert.equal(c.replication.fenced(), false);
   await a.command((replication) => replication.demote());
-  await updatePrimary(c, a, 'a');
-  await world.until('a follows', () => a.inSync(c));
+  await follow(c, a, 'a');
   assert.equal((await a.replication.strandedSets()).length, 1);
   await c.halt();
   await c.restart(a.rootKey);

@@ -1,8 +1,8 @@
 /** Tests what the status tells an operator who has to choose the right cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
-import { type Cluster, CONNECT, World } from '../../testing/world.ts';
+import { enable, enableAndCut, follow, pairInSync, promote } from '../../testing/pair.ts';
+import { type Cluster, World } from '../../testing/world.ts';
 
 type Block = Readonly<Record<string, unknown>>;
 
@@ -158,8 +158,7 @@ test('the details of one primary are not shown for the next', async () => {
   await enable(a, c);
   await a.command((replication) => replication.demote());
   await promote(b);
-  await updatePrimary(b, c, 'c');
-  await world.until('c follows', () => c.inSync(b));
+  await follow(b, c, 'c');
   assertHas(await member(c, 'serving'), { cluster_name: 'b', cluster_id: 'cluster-b', epoch: 2 });
   await world.close();
 });
@@ -179,12 +178,7 @@ test('the lag of data that is being fetched for the first time is not known', as
   const b = await world.cluster('b');
   for (let i = 0; i < 50; i++) await b.write(`own/${i}`, 'x');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
-  const token = await a.token('b');
-  await b.command(async (replication) => {
-    const answer = await replication.enableSecondary({ ...CONNECT, token });
-    world.network.cut(a.address, b.address);
-    return answer;
-  });
+  await enableAndCut(a, b);
   assert.equal((await b.status())['lag_records'], null);
   assertHas(await member(b, 'if_promoted'), { possible: 'no', missing_records: null });
   await world.close();

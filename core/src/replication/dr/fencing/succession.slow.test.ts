@@ -4,7 +4,7 @@ import { mock, test } from 'node:test';
 import { STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
 import { MemoryDisk } from '../../../storage/engine/memory.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
-import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import { enable, follow, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
 import { CONNECT, World } from '../../testing/world.ts';
 
 async function threeInSync() {
@@ -31,8 +31,7 @@ test('a secondary that waits for a dead primary learns of the one that was promo
   await c.restart(a.rootKey);
   assert.equal(await named(), true, 'a restart changes nothing');
   await b.restart();
-  await updatePrimary(b, c, 'c');
-  await world.until('c follows', () => c.inSync(b));
+  await follow(b, c, 'c');
   assert.equal((await c.status())['role'], 'secondary');
   await promote(c);
   await world.close();
@@ -141,8 +140,7 @@ test('an old primary learns of a successor that was given another primary in bet
   world.network.cut(a.address, b.address);
   world.network.cut(a.address, c.address);
   await promote(b);
-  await updatePrimary(b, c, 'c-of-b');
-  await world.until('c follows b', () => c.inSync(b));
+  await follow(b, c, 'c-of-b');
   await b.command((replication) => replication.demote());
   await promote(c);
   world.network.heal(a.address, c.address);
@@ -270,8 +268,7 @@ test('a planned failover reports that nothing is lost, and the old primary strea
   assert.equal(promotion['planned'], true);
   assert.equal(promotion['known_lost_records'], 0);
   assert.equal(await b.read('last'), 'words');
-  await updatePrimary(b, a, 'a');
-  await world.until('a is in sync', () => a.inSync(b));
+  await follow(b, a, 'a');
   assert.equal((await a.status())['synchronizations'], 0, 'the log alone was enough');
   assert.deepEqual(await a.replication.strandedSets(), []);
   await world.close();
@@ -305,8 +302,7 @@ test('a secondary that is right before an epoch whose first WAL entry was trimme
   await promote(b);
   await b.write('of-b', 'x');
   await b.ledger.truncateBefore(end + 2);
-  await updatePrimary(b, c, 'c');
-  await world.until('c is in sync', () => c.inSync(b));
+  await follow(b, c, 'c');
   assert.equal(c.ledger.head().hash, b.ledger.head().hash);
   await world.close();
 });
@@ -394,8 +390,7 @@ test('a primary whose disk went back in time is fenced by the secondary that is 
   await promote(b);
   assert.equal(await b.read('acknowledged'), 'x');
   await back.command((replication) => replication.demote());
-  await updatePrimary(b, back, 'a');
-  await world.until('it follows', () => back.inSync(b));
+  await follow(b, back, 'a');
   await world.close();
 });
 
@@ -411,8 +406,7 @@ test('an old primary that learned of its successor, and whose disk is then rolle
   const back = await world.again('a', snapshot, a.rootKey);
   assert.equal(back.replication.fenced(), true, 'when its start is over');
   await back.command((replication) => replication.demote());
-  await updatePrimary(b, back, 'a');
-  await world.until('it follows', () => back.inSync(b));
+  await follow(b, back, 'a');
   await world.close();
 });
 

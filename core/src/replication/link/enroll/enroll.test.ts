@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
-import { Refusal } from '../../../base/refusal.ts';
 import { openBox, sealTo } from '../../../base/sealed-box.ts';
 import { testEnv } from '../../../base/testing/env.ts';
+import { isRefusal } from '../../../base/testing/refusal.ts';
 import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import {
   activationPayload,
@@ -27,7 +27,7 @@ const { crypto } = env;
 const GUIDE_JWT =
   'eyJhbGciOiJFUzUxMiIsInR5cCI6IkpXVCJ9.eyJhZGRyIjoiaHR0cDovLzEzLjU3LjIwLjQxOjgyMDAiLCJleHAiOjE1MjkzMzkzMzEsImlhdCI6MTUyOTMzNzUzMSwianRpIjoiZDZmMmMzZTItMTZjNS1mNTU0LWYxMzAtNzMzZDE0OWNiNTIzIiwidHlwZSI6IndyYXBwaW5nIn0.MIGI';
 
-const isBad = (error: unknown) => error instanceof Refusal && error.status === 400;
+const isBad = isRefusal(400);
 
 test('a sealed box opens only for its key and purpose, and only if unmodified', () => {
   const mine = crypto.x25519Generate();

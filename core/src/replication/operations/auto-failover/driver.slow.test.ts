@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Fault } from '../../../base/refusal.ts';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import { DR, type Site, Sites } from '../../../testing/sites.ts';
 import { DELAY_MS, isPrimary, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
@@ -129,8 +130,7 @@ test('with max_loss 0 the report warns of no loss', async () => {
 
 test('a secondary that fails a readiness check does not take over, and is not armed again', async () => {
   const { sites, a, b, witness, isolate, pass } = await witnessedPair();
-  const nothing = async () => undefined;
-  sites.openAuditDevice = async () => ({ write: nothing, reopen: nothing, close: nothing });
+  sites.openAuditDevice = async () => testDevice();
   await sites.settle(a.write('sys/audit/file', { type: 'file', options: { file_path: '/audit.log' } }));
   sites.openAuditDevice = () => Promise.reject(new Fault('no such directory'));
   await sites.inSync(a, b);

@@ -1,9 +1,11 @@
 /** Tests the host checks with which a DR secondary verifies, in advance, what it needs as a primary. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { badRequest, Refusal } from '../../../base/refusal.ts';
+import { badRequest } from '../../../base/refusal.ts';
 import type { TestEnv } from '../../../base/testing/env.ts';
+import { isRefusal } from '../../../base/testing/refusal.ts';
 import { addAuditEntry, newAuditEntry } from '../../../model/audit/table.ts';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import { pairInSync, promote } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 import type { HostFacts } from '../deps.ts';
@@ -87,7 +89,7 @@ async function pairWithAudit(...paths: readonly string[]) {
   const broken = new Set<string>();
   const openAuditDevice = async (_type: string, options: Readonly<Record<string, string>>) => {
     if (broken.has(String(options['file_path']))) throw badRequest('the folder cannot be made');
-    return { write: async () => undefined, reopen: async () => undefined, close: async () => undefined };
+    return testDevice();
   };
   const pair = await pairInSync({ b: { openAuditDevice, hostFacts: async () => FINE } });
   const { world, a, b } = pair;
@@ -121,10 +123,7 @@ test('a secondary that can open no audit device says so, and is promoted by forc
   const outlook = (await b.status())['if_promoted'] as { possible: string; reason: string };
   assert.equal(outlook.possible, 'force');
   await a.halt();
-  await assert.rejects(
-    promote(b),
-    (error) => error instanceof Refusal && error.status === 400 && /one\/ \(the folder/.test(error.message),
-  );
+  await assert.rejects(promote(b), isRefusal(400, /one\/ \(the folder/));
   assert.equal((await b.status())['mode'], 'secondary');
   const { warnings } = await promote(b, true);
   assert.match(warnings?.join('\n') ?? '', /one\/: The audit device cannot be opened on this host/);
@@ -152,8 +151,7 @@ test('a device that does not answer times out', async () => {
 
 test('a device that opens slowly on an overloaded host needs no force', async () => {
   let wait = async () => undefined as unknown;
-  const done = async () => undefined;
-  const openAuditDevice = () => wait().then(() => ({ write: done, reopen: done, close: done }));
+  const openAuditDevice = () => wait().then(() => testDevice());
   const { world, a, b } = await pairInSync({ b: { openAuditDevice } });
   wait = () => b.env.timers.sleep(8000);
   const entry = { path: 'slow', type: 'file', description: '', options: {}, local: false };

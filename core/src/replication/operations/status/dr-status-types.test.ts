@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newSecondaryView } from '../../dr/secondary/view.ts';
 import { newProgress } from '../../sync/progress.ts';
-import { pairInSync, promote } from '../../testing/pair.ts';
-import { type Cluster, CONNECT, World } from '../../testing/world.ts';
+import { enableAndCut, pairInSync, promote } from '../../testing/pair.ts';
+import { type Cluster, World } from '../../testing/world.ts';
 import { sealedReadiness } from '../readiness/readiness.ts';
 import { drStatus } from './dr-status.ts';
 
@@ -156,12 +156,7 @@ const KINDS: Readonly<Record<string, { make(): Promise<Cluster>; readonly member
       const a = await world.cluster('a');
       const b = await world.cluster('b');
       await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
-      const token = await a.token('b');
-      await b.command(async (replication) => {
-        const answer = await replication.enableSecondary({ ...CONNECT, token });
-        world.network.cut(a.address, b.address);
-        return answer;
-      });
+      await enableAndCut(a, b);
       return b;
     },
     members: {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { enable, pairInSync, promote } from '../../testing/pair.ts';
-import { CONNECT, World } from '../../testing/world.ts';
+import { enable, enableAndCut, pairInSync, promote } from '../../testing/pair.ts';
+import { World } from '../../testing/world.ts';
 
 /** JSON types of Vault's fields; a trailing `?` marks what may be absent. */
 const COMMON = {
@@ -142,12 +142,7 @@ test('during the initial sync the mode is bootstrapping', async () => {
   const a = await world.cluster('a');
   const b = await world.cluster('b');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
-  const token = await a.token('b');
-  await b.command(async (replication) => {
-    const answer = await replication.enableSecondary({ ...CONNECT, token });
-    world.network.cut(a.address, b.address);
-    return answer;
-  });
+  await enableAndCut(a, b);
   assert.equal((await b.status())['mode'], 'bootstrapping');
   await b.command((replication) => replication.disable());
   assert.deepEqual(await b.status(), { mode: 'disabled' });

@@ -5,14 +5,13 @@ import { localPrefix } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import type { MemoryDisk } from '../../../storage/engine/memory.ts';
 import { AclServer } from '../../../testing/backends/database.ts';
+import { accepts } from '../../../testing/performance/steps.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { DEPARTURES_PREFIX } from './rows.ts';
 
 const FILTER = `${PERFORMANCE}/primary/paths-filter/b`;
 
-const works = async (site: Site, token: string) =>
-  (await site.send('read', 'auth/token/lookup-self', {}, token)).status === 200;
 const keysBelow = (site: Site, prefix: string) => site.vault.core.store.read((tx) => tx.scan(prefix, 10));
 
 /** The secondary has a token from each of the auth methods at `paths`, and an account from `accounts/`. */
@@ -36,7 +35,7 @@ async function withTokens(...paths: string[]) {
   for (const path of paths)
     tokens.push((await set.b.write(`auth/${path}/login`, roles.get(path))).text('auth.client_token'));
   assert.equal((await set.b.read('accounts/creds/app')).status, 200);
-  return { ...set, tokens, working: () => Promise.all(tokens.map((token) => works(set.b, token))) };
+  return { ...set, tokens, working: () => Promise.all(tokens.map((token) => accepts(set.b, token))) };
 }
 
 for (const way of ['the stream', 'a resynchronization']) {

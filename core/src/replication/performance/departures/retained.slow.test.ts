@@ -5,7 +5,7 @@ import { createScope } from '../../../base/scope.ts';
 import { mountAt } from '../../../model/mounts/table.ts';
 import { expireTombstones, TOMBSTONES } from '../../../model/mounts/tombstones.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
-import { addDrSecondary, restore, statusOf } from '../../../testing/performance/steps.ts';
+import { accepts, addDrSecondary, restore, statusOf } from '../../../testing/performance/steps.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { PERFORMANCE, type Site } from '../../../testing/sites.ts';
 import { entriesOf, Team } from '../../../testing/teams.ts';
@@ -16,8 +16,6 @@ const FILTER = `${PERFORMANCE}/primary/paths-filter/b`;
 
 const retained = async (site: Site) =>
   (await site.read(RETAINED)).rows('data.retained', 'kind', 'path').toSorted();
-const works = async (site: Site, token: string) =>
-  (await site.send('read', 'auth/token/lookup-self', {}, token)).status === 200;
 const localData = async (site: Site) =>
   [...(await entriesOf(site)).keys()].filter((key) =>
     /^local\/(?:logical|core\/(?:retained|mount-departures)|token\/suspended)\/|^local\/auth\/.*\/secret-id\//.test(
@@ -61,7 +59,7 @@ async function populated(allowed?: readonly string[]) {
     lease_id,
     login,
     follow,
-    working: () => Promise.all(tokens.map((token) => works(b, token))),
+    working: () => Promise.all(tokens.map((token) => accepts(b, token))),
   };
 }
 

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
 import { text } from '../../../base/bytes.ts';
 import { exactNumber } from '../../../base/json.ts';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
@@ -242,11 +243,8 @@ test('the primary serves only what may be forwarded, whatever a secondary sends'
 
 test('both clusters audit a forwarded request under one ID, and the primary never sees the token', async () => {
   const lines: Record<string, string[]> = { a: [], b: [] };
-  regions.openAuditDevice = async (_type, { file_path: name = '' }) => ({
-    write: async (line) => void lines[name]?.push(line),
-    reopen: async () => undefined,
-    close: async () => undefined,
-  });
+  regions.openAuditDevice = async (_type, { file_path: name = '' }) =>
+    testDevice(async (line) => void lines[name]?.push(line));
   for (const site of [a, b])
     await write(site, 'sys/audit/own', {
       type: 'file',

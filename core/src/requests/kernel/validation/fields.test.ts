@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { declare } from '@holdfast/api';
 import { isObject } from '@holdfast/api/values';
 import { parseJsonExact } from '../../../base/json.ts';
-import { Refusal } from '../../../base/refusal.ts';
+import type { Refusal } from '../../../base/refusal.ts';
+import { isRefusal } from '../../../base/testing/refusal.ts';
 import { validateFields } from './fields.ts';
 
 const endpoint = declare({
@@ -104,11 +105,7 @@ test('values of another type are refused and say which', () => {
     { doc: 'x' },
     { id: {} },
   ]) {
-    assert.throws(
-      () => check(body),
-      (failure) => failure instanceof Refusal && failure.status === 400,
-      JSON.stringify(body),
-    );
+    assert.throws(() => check(body), isRefusal(400), JSON.stringify(body));
   }
   assert.throws(() => check({ ttl: 'soon' }), /field "ttl": time: invalid duration; write it like 90s/);
   assert.doesNotThrow(() => ['90s', '12h', '7d'].map((ttl) => check({ ttl })));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fromHex, toBase64 } from '../../../base/bytes.ts';
 import { ATTEMPTS_PER_ADDRESS_MAX, CEREMONY_WINDOW_MS } from '../../../base/limits.ts';
-import { systemNode } from '../testing/system-node.ts';
+import { refused, systemNode } from '../testing/system-node.ts';
 
 type Body = Record<string, unknown>;
 type Node = Awaited<ReturnType<typeof systemNode>>;
@@ -11,10 +11,6 @@ const ROOT = 'sys/generate-root';
 const OPERATION_TOKEN = 'sys/replication/dr/secondary/generate-operation-token';
 const PERMISSION_DENIED = 'permission denied';
 const DENIED_BY_POLICY = '1 error occurred:\n\t* permission denied\n\n';
-
-function refused(answer: { status: number; body: unknown }, status: number, message: string): void {
-  assert.deepEqual([answer.status, answer.body], [status, { errors: [message] }]);
-}
 
 async function start(node: Node, path: string, body: Body = {}): Promise<{ nonce: string; otp: string }> {
   const answer = await node.ask('update', `${path}/attempt`, { body });

@@ -1,6 +1,7 @@
 /** Rate limits by namespace, role and entity, and what becomes of a quota when its target moves. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import { appRole, inTurn } from '../../../testing/quota-logins.ts';
 import { servedSite } from '../../../testing/served.ts';
 import { type Site, Sites } from '../../../testing/sites.ts';
@@ -146,11 +147,7 @@ for (const where of ['the main thread', 'request workers']) {
       where === 'request workers' ? await servedSite() : undefined,
     );
     const lines: string[] = [];
-    sites.openAuditDevice = async () => ({
-      write: async (line) => void lines.push(line),
-      reopen: async () => {},
-      close: async () => {},
-    });
+    sites.openAuditDevice = async () => testDevice(async (line) => void lines.push(line));
     await set(root, 'sys/audit/file', { type: 'file', options: { file_path: '/audit' } });
     await set(root, 'sys/quotas/config', { enable_rate_limit_audit_logging: true });
     await limit(root, 'kv', 'team/kv', 1);

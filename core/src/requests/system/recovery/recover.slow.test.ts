@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../../base/bytes.ts';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import { testRequest } from '../../../model/logical/testing/request.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
 import type { Site } from '../../../testing/sites.ts';
@@ -308,9 +309,8 @@ test('the audit log names what is recovered, and nothing is recovered while it f
   const { world, a } = await RecoveryWorld.with({ kv: 'kv-v2' });
   const lines: string[] = [];
   let isFull = false;
-  const nothing = async () => undefined;
   const write = async (line: string) => (isFull ? Promise.reject(new Error('full')) : void lines.push(line));
-  world.openAuditDevice = async () => ({ write, reopen: nothing, close: nothing });
+  world.openAuditDevice = async () => testDevice(write);
   await put(a, 'kv/data/x', '1');
   const past = await world.snapshot(a);
   await world.settle(a.write('sys/audit/file', { type: 'file', options: { file_path: '/audit.log' } }));

@@ -2,14 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { decrypt, generateKey, readMessage } from 'openpgp';
 import { fromBase64, toBase64, toHex } from '../../../base/bytes.ts';
-import { systemNode } from '../testing/system-node.ts';
+import { refused, systemNode } from '../testing/system-node.ts';
 
 type Body = Record<string, unknown>;
 type Node = Awaited<ReturnType<typeof systemNode>>;
-
-function refused(answer: { status: number; body: unknown }, status: number, message: string): void {
-  assert.deepEqual([answer.status, answer.body], [status, { errors: [message] }]);
-}
 
 const update = (node: Node, key: string | undefined, nonce: unknown) =>
   node.ask('update', 'sys/rekey/update', { body: { key, nonce } });

@@ -3,6 +3,7 @@
  * pipeline over a ledger in memory. Only the role comes from the test, so that no second cluster is needed.
  */
 
+import assert from 'node:assert/strict';
 import type { NodeState, OperationName } from '@holdfast/api';
 import { createLockout } from '../../../backends/auth/lockout/lockout.ts';
 import { BACKENDS } from '../../../backends/backends.ts';
@@ -13,6 +14,9 @@ import type { Outside } from '../../../base/outside.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import { unreachableOutside } from '../../../base/testing/outside.ts';
+import type { AuditDevice } from '../../../model/audit/device.ts';
+import { createAuditBroker } from '../../../model/audit/devices.ts';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import { SingleNode } from '../../../model/ha/single-node.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
@@ -314,4 +318,40 @@ export async function systemNode(
         return token;
       }),
   };
+}
+
+type SystemNode = Awaited<ReturnType<typeof systemNode>>;
+
+/** Returns a function that sends requests, by default with `token`. The test declares the type of the bodies. */
+export function clientOf<Body>(node: SystemNode, token: string) {
+  return async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
+    const { status, body } = await node.ask(operation, path, { token, ...asked });
+    return { status, body: body as Body };
+  };
+}
+
+/** Like `clientOf`, with the fields of a JSON body beside the status. */
+export function flatClientOf<Answer>(node: SystemNode, token: string) {
+  return async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
+    const { status, body } = await node.ask(operation, path, { token, ...asked });
+    const fields = body === '' ? {} : typeof body === 'string' ? { body } : (body as object);
+    return { ...fields, status } as Answer;
+  };
+}
+
+/** Gives an unsealed node the real audit broker, whose devices pass their lines to `write`. */
+export async function auditTo(
+  { env, barrier, core }: SystemNode,
+  write: AuditDevice['write'],
+): Promise<void> {
+  const openDevice = async () => testDevice(write);
+  const audit = createAuditBroker({ env, store: barrier, openDevice, openLocalRecord: undefined });
+  barrier.ledger.onChange((keys) => audit.changed(keys));
+  await audit.start();
+  Object.assign(core, { audit });
+}
+
+/** Asserts that a response has this status, and `message` as its only error. */
+export function refused(answer: { status: number; body: unknown }, status: number, message: string): void {
+  assert.deepEqual([answer.status, answer.body], [status, { errors: [message] }]);
 }

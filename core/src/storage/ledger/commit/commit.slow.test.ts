@@ -4,6 +4,7 @@ import { text, toHex, utf8 } from '../../../base/bytes.ts';
 import { RECORD_BYTES_MAX, RECORD_OPS_MAX } from '../../../base/limits.ts';
 import { Fault, Refusal } from '../../../base/refusal.ts';
 import { testEnv, untilIdle } from '../../../base/testing/env.ts';
+import { isRefusal } from '../../../base/testing/refusal.ts';
 import { FencedError, prefixEnd } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { nextEpoch } from '../epochs.ts';
@@ -12,9 +13,9 @@ import {
   contents,
   dice,
   failingAt,
-  heldEngine,
   increment,
   open,
+  openHeld,
   rowsOf,
   tamper,
   valueAt,
@@ -106,7 +107,7 @@ describe('commit', () => {
     for (let i = 0; i < 17; i++) large.put(`shared/${i}`, new Uint8Array(RECORD_BYTES_MAX / 16));
     const ownLarge = ledger.begin();
     for (let i = 0; i < 17; i++) ownLarge.put(`own/${i}`, new Uint8Array(RECORD_BYTES_MAX / 16));
-    const is413 = (error: unknown) => error instanceof Refusal && error.status === 413;
+    const is413 = isRefusal(413);
     const good = write(ledger, { 'shared/good': '1' });
     await assert.rejects(ledger.commit(many), is413);
     await assert.rejects(ledger.commit(large), is413);
@@ -266,11 +267,7 @@ describe('a transaction', () => {
   });
 
   it('learns of a conflict within its own group only when that is durable, so that its retry reads the new values', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
+    const { ledger, held } = await openHeld();
     await write(ledger, { 'shared/n': '0' });
     const a = ledger.begin();
     const b = ledger.begin();
@@ -278,7 +275,7 @@ describe('a transaction', () => {
     await b.get('shared/n');
     a.put('shared/n', utf8('a'));
     b.put('shared/n', utf8('b'));
-    held?.hold();
+    held.hold();
     const first = ledger.commit(a);
     let told = false;
     const second = assert.rejects(
@@ -289,24 +286,20 @@ describe('a transaction', () => {
     );
     await untilIdle();
     assert.equal(told, false);
-    held?.release();
+    held.release();
     await Promise.all([first, second]);
     assert.equal(await valueAt(ledger, 'shared/n'), 'a');
   });
 
   it('conflicts when what it read was about to be replaced by a commit under way', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
+    const { ledger, held } = await openHeld();
     await write(ledger, { 'shared/n': '0' });
-    held?.hold();
+    held.hold();
     const first = write(ledger, { 'shared/n': '1' });
     await untilIdle();
     const tx = ledger.begin();
     assert.deepEqual(await tx.get('shared/n'), utf8('0'));
-    held?.release();
+    held.release();
     await first;
     tx.put('shared/n', utf8('2'));
     await assert.rejects(ledger.commit(tx), Conflict);
@@ -348,16 +341,12 @@ describe('a transaction', () => {
   });
 
   it('is validated without a write, also against a commit that is under way', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
+    const { ledger, held } = await openHeld();
     await write(ledger, { 'own/a': '1', 'own/b': '1' });
     const tx = ledger.begin();
     await tx.get('own/a');
     await ledger.validate(tx);
-    held?.hold();
+    held.hold();
     const commit = write(ledger, { 'own/a': '2' });
     await untilIdle();
     let told = false;
@@ -369,7 +358,7 @@ describe('a transaction', () => {
     );
     await untilIdle();
     assert.equal(told, false, 'run again now it would read the same');
-    held?.release();
+    held.release();
     await Promise.all([commit, validation]);
   });
 
@@ -465,22 +454,18 @@ describe('group commit', () => {
   });
 
   it('acknowledges nothing, shows no head and wakes nobody before the commit is durable', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
-    held?.hold();
+    const { ledger, held } = await openHeld();
+    held.hold();
     const seen: string[] = [];
     ledger.onChange((keys) => seen.push(`changed ${keys.filter((key) => key !== 'shared/core/epochs')}`));
     const commit = write(ledger, { 'shared/a': '1' }).then(() => seen.push('acknowledged'));
     const wait = ledger.advanced(0).then(() => seen.push('advanced'));
     await untilIdle();
-    assert.equal(held?.waiting(), 1);
+    assert.equal(held.waiting(), 1);
     assert.deepEqual(seen, []);
     assert.equal(ledger.head().index, 0);
     assert.equal(ledger.node('shared', ''), undefined);
-    held?.release();
+    held.release();
     await Promise.all([commit, wait]);
     assert.equal(seen[0], 'changed shared/a');
     assert.deepEqual([...seen].sort(), ['acknowledged', 'advanced', 'changed shared/a']);
@@ -585,12 +570,8 @@ describe('after a crash at any engine commit', () => {
 
 describe('freeze', () => {
   it('refuses replicated writes with its reason, waits for those under way, and lets own writes pass', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
-    held?.hold();
+    const { ledger, held } = await openHeld();
+    held.hold();
     let committed = false;
     const commit = write(ledger, { 'shared/a': '1' }).then(() => {
       committed = true;
@@ -599,7 +580,7 @@ describe('freeze', () => {
     const reason = new Refusal(503, 'this cluster is fenced');
     const frozen = ledger.freeze(reason).then(() => assert.equal(committed, true, 'freeze waits'));
     const late = assert.rejects(write(ledger, { 'shared/b': '1' }), (error) => error === reason);
-    held?.release();
+    held.release();
     await Promise.all([commit, frozen, late]);
     const { index } = ledger.head();
     await write(ledger, { 'own/fenced': 'yes' });

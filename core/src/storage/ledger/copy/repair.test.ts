@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
-import { Fault, Refusal } from '../../../base/refusal.ts';
+import { Fault } from '../../../base/refusal.ts';
 import { testEnv, untilIdle } from '../../../base/testing/env.ts';
+import { isRefusal } from '../../../base/testing/refusal.ts';
 import { MemoryDisk } from '../../engine/memory.ts';
 import { Divergence, type EncodedRecord, type Ledger } from '../ledger.ts';
-import { contents, dice, failingAt, heldEngine, open, rowsOf, valueAt, write } from '../testing/world.ts';
+import { contents, dice, failingAt, open, openHeld, rowsOf, valueAt, write } from '../testing/world.ts';
 
 /** Brings `target` to `source` as a follower does: compare tries, fetch what differs, replay what came meanwhile. */
 async function repairFrom(target: Ledger, source: Ledger, between: () => Promise<void>): Promise<void> {
@@ -152,12 +153,8 @@ describe('repair', () => {
   });
 
   it('has begun only when that is durable', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
-    held?.hold();
+    const { ledger, held } = await openHeld();
+    held.hold();
     let begun = false;
     const begin = ledger.beginRepair().then(() => {
       begun = true;
@@ -165,7 +162,7 @@ describe('repair', () => {
     await untilIdle();
     assert.equal(begun, false);
     assert.equal(ledger.repairing(), false);
-    held?.release();
+    held.release();
     await begin;
     assert.equal(ledger.repairing(), true);
   });
@@ -174,10 +171,7 @@ describe('repair', () => {
     const { ledger } = await open();
     await write(ledger, { 'shared/a': '1' });
     await ledger.beginRepair();
-    await assert.rejects(
-      write(ledger, { 'shared/a': '2' }),
-      (error) => error instanceof Refusal && error.status === 503,
-    );
+    await assert.rejects(write(ledger, { 'shared/a': '2' }), isRefusal(503));
     await write(ledger, { 'own/progress': '1' });
     assert.equal(await valueAt(ledger, 'own/progress'), '1');
   });

@@ -7,7 +7,7 @@ import type { Range } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { Conflict, type Ledger } from '../ledger.ts';
 import { followLedger } from '../open.ts';
-import { contents, failingAt, heldEngine, open, rowsOf, valueAt, write } from '../testing/world.ts';
+import { contents, failingAt, open, openHeld, rowsOf, valueAt, write } from '../testing/world.ts';
 
 async function source(): Promise<Ledger> {
   const { ledger } = await open();
@@ -49,11 +49,7 @@ describe('a staged ledger', () => {
 
   it('is announced, and read, only when its adoption is durable', async () => {
     const from = await source();
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
+    const { ledger, held } = await openHeld();
     await write(ledger, { 'shared/old': '1' });
     const before = ledger.head();
     const staged = await ledger.stage();
@@ -62,12 +58,12 @@ describe('a staged ledger', () => {
     ledger.onReplace(() => {
       told = true;
     });
-    held?.hold();
+    held.hold();
     const adopted = ledger.adopt(staged);
     await untilIdle();
     assert.equal(told, false);
     assert.deepEqual(ledger.head(), before);
-    held?.release();
+    held.release();
     await adopted;
     assert.equal(told, true);
     assert.deepEqual(ledger.head(), from.head());

@@ -124,6 +124,12 @@ export function heldEngine(engine: StorageEngine): StorageEngine & {
   });
 }
 
+/** Opens a ledger over a `heldEngine`. */
+export async function openHeld() {
+  const held = heldEngine(memoryEngine('inmem', new MemoryDisk()));
+  return { ledger: await openLedger(held, await held.acquire(), testEnv()), held };
+}
+
 /** `engine` with some members replaced. */
 export function wrapped<T extends Partial<StorageEngine>>(
   engine: StorageEngine,

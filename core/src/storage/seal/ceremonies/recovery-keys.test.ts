@@ -2,18 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
 import { fromHex, text, toBase64 } from '../../../base/bytes.ts';
-import { SealedSite } from '../../../testing/seal-node.ts';
+import { autoSealedSite, SealedSite } from '../../../testing/seal-node.ts';
 import { TestKeyService } from '../testing/key-service.ts';
 
 const REKEY = 'sys/rekey-recovery-key';
 const THREE = { secret_shares: 3, secret_threshold: 2 };
-
-async function setUp(init = {}) {
-  const site = new SealedSite();
-  const kms = new TestKeyService(site.env);
-  await site.begin(kms.wrapper(), init);
-  return { site, kms };
-}
 
 async function rekey(site: SealedSite, base: string, options: object) {
   const { nonce } = (await site.write(`${base}/init`, { ...options })).json;
@@ -29,7 +22,7 @@ async function generatesRoot(site: SealedSite, keys: readonly string[]): Promise
 
 for (const strict of [false, true]) {
   test(`recovery keys are replaced and generate a root token while the service's token is expired (strict: ${strict})`, async () => {
-    const { site, kms } = await setUp({ recovery_strict: strict });
+    const { site, kms } = await autoSealedSite({ recovery_strict: strict });
     const old = site.keys;
     kms.state = 'denied';
     const { json } = await rekey(site, REKEY, { ...THREE, require_verification: true });
@@ -66,7 +59,7 @@ test('recovery keys are encrypted to PGP keys at init and at a rekey, which keep
 });
 
 test('a rekey of the unseal keys is refused under an auto seal, since the recovery keys would stay valid', async () => {
-  const { site } = await setUp();
+  const { site } = await autoSealedSite();
   for (const base of ['sys/rekey', 'sys/rotate/root']) {
     assert.match((await site.write(`${base}/init`, THREE)).errors, /-target=recovery.*rotate-root/);
   }
@@ -80,7 +73,7 @@ test('a Shamir seal has no recovery keys to replace', async () => {
 });
 
 test('a seal ends a rekey of the recovery keys', async () => {
-  const { site } = await setUp();
+  const { site } = await autoSealedSite();
   await site.write(`${REKEY}/init`, THREE);
   await site.write('sys/seal');
   await site.unseal();

@@ -12,6 +12,7 @@ import {
 } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
+import { refusal } from '../../../base/testing/refusal.ts';
 import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../barrier/barrier.ts';
 import type { TokenCeremony } from '../ceremonies.ts';
 import { Seal } from '../seal.ts';
@@ -73,14 +74,6 @@ const BOTH = [
 ] as const;
 
 const NO_OTP = { otp: '', pgpKey: '' };
-
-function refusal(status: number, message: string) {
-  return (error: unknown) => {
-    assert.ok(error instanceof Refusal, String(error));
-    assert.deepEqual([error.status, error.errors], [status, [message]]);
-    return true;
-  };
-}
 
 /** Submits shares and returns the last response. */
 async function hand(ceremony: TokenCeremony, nonce: string, shares: readonly Bytes[]) {

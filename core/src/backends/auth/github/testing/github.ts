@@ -1,6 +1,6 @@
 /** GitHub's REST API as far as logins use it. It has two entries on a page. */
-import { utf8 } from '../../../../base/bytes.ts';
 import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
+import { reply } from '../../../../base/testing/outside.ts';
 
 export type TestUser = {
   readonly login: string;
@@ -14,10 +14,6 @@ export const RIVAL = 8;
 export const ANNS_TOKEN = 'ghp_ann';
 
 const PAGE = 2;
-
-export function reply(body: unknown, status = 200, headers: HttpReply['headers'] = {}): HttpReply {
-  return { status, headers, body: utf8(JSON.stringify(body)) };
-}
 
 /** Ann is in "acme" and its teams "Site Ops" and "dev", and in the team "admins" of "rival". */
 export function testGitHub(url: string) {

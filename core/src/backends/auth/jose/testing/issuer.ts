@@ -7,6 +7,7 @@ import { fromBase64, text, toBase64Url, utf8 } from '../../../../base/bytes.ts';
 import type { Crypto } from '../../../../base/crypto.ts';
 import type { KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
+import { reply } from '../../../../base/testing/outside.ts';
 
 type Claims = Readonly<Record<string, unknown>>;
 
@@ -52,11 +53,6 @@ export async function testIssuer(crypto: Crypto, url: string, now: () => number)
   let keys: readonly Signer[] = [await signer(crypto, 'RS256', 'first')];
   let dead = false;
   let secretInForm = false;
-  const reply = (body: unknown, status = 200): HttpReply => ({
-    status,
-    headers: {},
-    body: utf8(JSON.stringify(body)),
-  });
 
   /** Signs with the newest key. Time claims default to the current time. */
   function sign(claims: Claims): Promise<string> {

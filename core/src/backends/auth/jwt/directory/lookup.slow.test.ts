@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HttpReply } from '../../../../base/outside.ts';
 import { waitedFor } from '../../../../base/testing/env.ts';
+import { reply } from '../../../../base/testing/outside.ts';
 import { jwtWorld } from '../../../../testing/backends/jwt.ts';
 import { CLIENT } from '../../jose/testing/issuer.ts';
-import { ADMIN, graphAnswer, type Memberships, ROBOT, reply, testGoogle } from './testing/directories.ts';
+import { ADMIN, graphAnswer, type Memberships, ROBOT, testGoogle } from './testing/directories.ts';
 
 const HERE = 'http://localhost:8250/oidc/callback';
 const AZURE = { provider: 'azure', fetch_groups: true };

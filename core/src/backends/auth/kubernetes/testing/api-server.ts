@@ -1,6 +1,6 @@
 /** A fake Kubernetes API server with the endpoints that logins use. It handles requests in core's format. */
-import { utf8 } from '../../../../base/bytes.ts';
 import type { HttpReply, OutboundRequest } from '../../../../base/outside.ts';
+import { reply } from '../../../../base/testing/outside.ts';
 import { readToken } from '../../jose/signed-token.ts';
 
 type Members = Readonly<Record<string, unknown>>;
@@ -15,11 +15,6 @@ export function testApiServer(url: string) {
   >();
   const asked: { readonly path: string; readonly bearer: string }[] = [];
   const labels: Record<string, Members> = {};
-  const reply = (body: unknown, status = 200): HttpReply => ({
-    status,
-    headers: {},
-    body: utf8(JSON.stringify(body)),
-  });
 
   function review({
     token,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createPublicKey, verify, type webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { Refusal } from '../../../../base/refusal.ts';
+import { isRefusal } from '../../../../base/testing/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
 import { identityWorld, refused } from '../../../../testing/backends/identity.ts';
 import { entityIdRoute } from '../entity.ts';
@@ -358,7 +358,7 @@ test('invalid keys and roles are refused and change nothing', async () => {
   );
   for (const name of ['a-', '.a', 'a b', 'ü', '']) {
     for (const write of [key(name), role(name, { key: 'k' })]) {
-      await assert.rejects(write, (error) => error instanceof Refusal && error.status === 404, name);
+      await assert.rejects(write, isRefusal(404), name);
     }
   }
   assert.deepEqual(store.dump(), before);
@@ -379,5 +379,5 @@ test('tokens are issued only for callers with an entity, by roles that their key
   await assert.rejects(tokenOf('r', ''), refused(/^no entity associated with the request's token$/));
   const bob = await entity('bob');
   await write(entityIdRoute, { disabled: true }, { id: bob });
-  await assert.rejects(tokenOf('r', bob), (error) => error instanceof Refusal && error.status === 403);
+  await assert.rejects(tokenOf('r', bob), isRefusal(403));
 });

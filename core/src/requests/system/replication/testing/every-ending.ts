@@ -3,14 +3,9 @@
  * deletes something.
  */
 import type { Json } from '../../../../model/logical/request.ts';
-import type { Request, Step } from './every-write.ts';
+import { post, type Request, type Step } from './every-write.ts';
 import { of } from './unwritten.ts';
 
-const post = (path: string, body: Json = {}, keep: Request['keep'] = {}): Request => ({
-  line: `POST ${path}`,
-  body,
-  keep,
-});
 const ending = (line: string, body: Json = {}, probe: Request | null = null): Step => ({
   line,
   body,

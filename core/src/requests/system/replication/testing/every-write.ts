@@ -44,7 +44,7 @@ const [back, tightens, ends, stays, nothing] = [
   of('stays'),
   of('nothing'),
 ];
-const post = (path: string, body: Json = {}, keep: Request['keep'] = {}): Request => ({
+export const post = (path: string, body: Json = {}, keep: Request['keep'] = {}): Request => ({
   line: `POST ${path}`,
   body,
   keep,

@@ -4,6 +4,7 @@ import { utf8 } from '../../../../../base/bytes.ts';
 import type { Env } from '../../../../../base/env.ts';
 import { signedJws } from '../../../../../base/jws.ts';
 import type { AmbientGoogle, HttpReply, OutboundRequest } from '../../../../../base/outside.ts';
+import { reply } from '../../../../../base/testing/outside.ts';
 import { rfc3339 } from '../../../../../base/time.ts';
 import { readToken } from '../../../jose/signed-token.ts';
 
@@ -12,10 +13,6 @@ export type Memberships = Record<string, readonly string[]>;
 
 export const ADMIN = 'admin@x.test';
 export const ROBOT = 'robot@p.iam.gserviceaccount.com';
-
-export function reply(body: unknown, status = 200, headers = {}): HttpReply {
-  return { status, headers, body: utf8(JSON.stringify(body)) };
-}
 
 /** The access token of a user is `access <id>`. */
 export function graphAnswer(
