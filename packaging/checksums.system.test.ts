@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ROOT } from '../tools/layers.ts';
 import { needPrograms } from '../tools/need.ts';
+import { scratchFolder } from '../tools/scratch-folder.ts';
 import { signerOf, writeChecksums } from './checksums.ts';
 
 const PAGE = readFileSync(join(ROOT, 'docs', 'install-reference.md'), 'utf8');
@@ -13,8 +13,7 @@ const [, COMMANDS = 'false'] = /^## Verify a release\n.*?```sh\n(.*?)```/ms.exec
 
 function workspace(t: TestContext) {
   needPrograms('ssh-keygen');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-checksums-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'holdfast-checksums-');
   for (const name of ['releaser', 'stranger'])
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, name)]);
   const release = join(folder, 'release');

@@ -1,19 +1,13 @@
 import assert from 'node:assert/strict';
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { ROOT } from '../tools/layers.ts';
+import { scratchFolder } from '../tools/scratch-folder.ts';
 import { AS_IN_REPOSITORY, FLAT, installedPage, installManual, manualFiles } from './manual.ts';
 import { checkManual } from './testing/installed-manual.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-
-function scratch(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-manual-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  return folder;
-}
 
 test('a link follows its file to where it is installed, and a link to a source becomes its path', () => {
   const files = ['README.md', 'docs/a.md', 'docs/formats/b.md'];
@@ -31,18 +25,21 @@ test('a link follows its file to where it is installed, and a link to a source b
 
 test('the installed manual has no dead link, in either layout', (t) => {
   for (const layout of [AS_IN_REPOSITORY, FLAT]) {
-    const folder = scratch(t);
+    const folder = scratchFolder(t, 'holdfast-manual-');
     installManual(folder, layout);
     checkManual(folder, layout);
   }
 });
 
 test('two pages are never installed under one name', (t) => {
-  assert.throws(() => installManual(scratch(t), () => 'page.md'), /would overwrite/);
+  assert.throws(
+    () => installManual(scratchFolder(t, 'holdfast-manual-'), () => 'page.md'),
+    /would overwrite/,
+  );
 });
 
 test('the files of the Debian package name only pages that it installs', (t) => {
-  const folder = scratch(t);
+  const folder = scratchFolder(t, 'holdfast-manual-');
   installManual(folder, FLAT);
   const named = globSync('packaging/debian/*', { cwd: ROOT }).flatMap((path) =>
     [...read(path).matchAll(/\/usr\/share\/doc\/holdfast\/([\w/-]+\.md)/g)].map(([, page = '']) => page),

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { Journal, revisionOf } from './journal.ts';
 import { must } from './need.ts';
+import { scratchFolder } from './scratch-folder.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-proof-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-proof-');
 
 const LOST = { name: 'a', report: 'a write is lost', isUnmet: false };
 

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from './layers.ts';
+import { scratchFolder } from './scratch-folder.ts';
 
 const CASES = [
   { what: 'a fresh clone', major: 18, isPackage: false },
@@ -69,8 +70,7 @@ test('a script installs once, also with an npm that links no Node.js, and runs o
 });
 
 test('bin/holdfast leaves out the V8 tuning on a Node.js that refuses it, and keeps the hardening', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-clone-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-clone-');
   cpSync(join(ROOT, 'bin'), join(folder, 'bin'), { recursive: true });
   mkdirSync(join(folder, 'dist', 'program'), { recursive: true });
   const node = 'case $* in *memory-reducer*) exit 9 ;; -p*) echo 26 ;; *) echo "$*" ;; esac';

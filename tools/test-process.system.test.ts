@@ -1,14 +1,13 @@
 /** However a planted test file fails, its process is judged as failed, and runs once. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { scratchFolder } from './scratch-folder.ts';
 import { moduleFor } from './shared-processes.ts';
 import { type Outcome, runProcess, type TestProcess } from './test-process.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-planted-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-planted-');
 
 const from = (path: string): string => JSON.stringify(import.meta.resolve(path));
 

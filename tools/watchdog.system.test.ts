@@ -1,15 +1,14 @@
 /** However a test file hangs, the run ends and names it. Needs Linux. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { until } from './cluster/node.ts';
 import { procFile } from './processes.ts';
+import { scratchFolder } from './scratch-folder.ts';
 import { runProcess } from './test-process.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-hangs-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-hangs-');
 
 /** Each follows the start of `server`, which has the file's output open. */
 const HANGS = {

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { alternate } from '../rig/turns.ts';
 import { atLeast, atMost, type Figure, percentile } from './figure.ts';
 import { addResult, type Result, readResults } from './file.ts';
 import { pictureOf } from './picture.ts';
 import { cellsOf, tableOf } from './table.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-results-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-results-');
 
 const machine = {
   processor: 'P',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { flagGroups } from './command.ts';
 import { commandNames, load } from './commands/registry.ts';
 import { complete } from './completion/complete.ts';
@@ -10,8 +10,7 @@ import { run } from './run.ts';
 import { fakeServer } from './testing/fake-server.ts';
 import { type Pretence, pretendedHost } from './testing/pretended-host.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-cli-');
 
 async function outcome(
   line: string,

@@ -1,18 +1,16 @@
 /** Installs this commit from a git URL, as another user. It needs no release, so it runs while one is built. Runs as root. */
 import assert from 'node:assert/strict';
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { ROOT } from '../../tools/layers.ts';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { AS_IN_REPOSITORY } from '../manual.ts';
 import { failOver } from '../testing/failover.ts';
 import { checkManual } from '../testing/installed-manual.ts';
 import { NOBODY, npm, runProgram } from '../testing/programs.ts';
 
 test('npm installs from a git repository', async (t) => {
-  const home = mkdtempSync(join(tmpdir(), 'holdfast-from-git-'));
-  t.after(() => rmSync(home, { recursive: true, force: true }));
+  const home = scratchFolder(t, 'holdfast-from-git-');
   chmodSync(home, 0o755);
   runProgram('git', ['clone', '--quiet', '--bare', ROOT, `${home}/holdfast.git`]);
   const head = runProgram('git', ['rev-parse', 'HEAD'], { cwd: ROOT }).trim();

@@ -1,15 +1,14 @@
 /** `npm install --global` of a git URL, with the machine's npm and a repository that has nothing to download or build. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../tools/layers.ts';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 
 test('a global install from git that cannot build stops with the commands that work', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-git-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'holdfast-git-');
   const repository = join(folder, 'repository');
   cpSync(join(ROOT, 'tools', 'bootstrap.mjs'), join(repository, 'tools', 'bootstrap.mjs'));
   const scripts = { prepare: 'node tools/bootstrap.mjs prepare' };

@@ -38,8 +38,7 @@ test('failover, follow and failback: one command each, and a report with the exa
   await b.node.stop();
   await put(a, 'late', 1);
   await a.node.stop();
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   assert.match(await dr(b, 'status'), /Serves Now +unknown: the link to a at \S+ is down/);
   assert.match(await dr(b, 'failover -cluster=a', 1), /not the name you gave/);
   assert.match(await dr(b, 'failover -cluster=B'), /^b took over from a at .*in epoch 2/);

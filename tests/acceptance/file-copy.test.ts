@@ -87,9 +87,7 @@ test('a secondary copies files under writes, verifies them, and takes over; no o
   await until('the links are deleted', async () => exportedFiles(a).length === 0);
 
   await a.node.stop('SIGKILL');
-  await b.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
+  await b.restart('SIGKILL');
   await promote(b);
   assert.deepEqual([await get(b, 'k0'), await get(b, `k${SECRETS - 1}`)], ['changed', large]);
 });

@@ -108,8 +108,7 @@ test('hardened clusters change roles with the on-call token, or with key shares'
   await openCeremony(b);
   assert.match(await operator(b, 'dr failover', { token: expired, stdin: shares }), /in epoch 2/);
 
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await until(
     'a is fenced',
     async () => (await a.call('GET', `${DR}/status`, undefined, { token })).json.data?.role === 'fenced',

@@ -1,23 +1,17 @@
 /** The command line logs in by every method at a real server, and imports a key into transit. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { type CliResult, runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { serveOutside } from './outside.ts';
 import { type Site, startSite } from './site.ts';
-
-function folderOf(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-login-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 /** The policies of the token that a login printed. */
 async function policies(site: Site, { stdout, stderr }: CliResult): Promise<readonly string[]> {
@@ -58,7 +52,7 @@ test('users and machines log in by the command line', async (t) => {
   }
 
   // A fake browser that records its URL. The test then visits that URL itself.
-  const folder = folderOf(t);
+  const folder = scratchFolder(t, 'holdfast-login-');
   const visited = join(folder, 'visited');
   const browser = `#!/bin/sh\nprintf %s "$1" > ${visited}.new && mv ${visited}.new ${visited}\n`;
   for (const name of ['xdg-open', 'open']) writeFileSync(join(folder, name), browser, { mode: 0o755 });
@@ -75,7 +69,7 @@ test('users and machines log in by the command line', async (t) => {
 test('a key of your own signs in transit after its import', async (t) => {
   const site = await startSite(t, 'import');
   assert.equal((await site.cli(['secrets', 'enable', 'transit'])).status, 0);
-  const file = join(folderOf(t), 'key.pem');
+  const file = join(scratchFolder(t, 'holdfast-login-'), 'key.pem');
   const { privateKey } = generateKeyPairSync('ed25519');
   writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
   const imported = await site.cli(['transit', 'import', 'transit/keys/mine', `@${file}`, 'type=ed25519']);

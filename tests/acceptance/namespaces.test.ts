@@ -99,13 +99,11 @@ test('two teams under load through a crash failover never see a name or a value 
     await b.node.stop('SIGKILL');
     await moreWrites();
     await a.node.stop('SIGKILL');
-    await b.node.start();
-    await b.unseal();
+    await b.resume();
     await promote(b);
     state.serving = b;
     await moreWrites();
-    await a.node.start();
-    await a.unseal();
+    await a.resume();
     await rejoin(a, b, 'former');
     const lost = (await b.cli(['operator', 'dr', 'put-back'])).stdout;
     for (const { word } of teams) assert.ok(lost.includes(`${word}/secret/data/key-${word}-`), lost);

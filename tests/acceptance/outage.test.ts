@@ -14,8 +14,7 @@ test('writes continue while the secondary is down, and it catches up without a w
     const row = (await a.drStatus()).secondaries[0];
     return row.connection_status === 'disconnected';
   });
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await settled(a, b);
   assert.equal((await b.drStatus()).cluster_id, started);
   await a.node.stop('SIGKILL');
@@ -27,8 +26,7 @@ test('a secondary finds its primary again after the primary restarted', async (t
   const { a, b } = await startPair(t);
   await a.node.stop('SIGKILL');
   await until('the secondary notices', async () => (await b.drStatus()).connection_state !== 'ready');
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await put(a, 'again', 'yes');
   await settled(a, b);
   // A new link is in sync before its first heartbeat.
@@ -52,7 +50,6 @@ test('one primary serves two secondaries, and one that is down blocks nothing', 
   await c.node.stop('SIGKILL');
   for (let i = 0; i < 50; i++) await put(a, `two/${i}`, i);
   await settled(a, b);
-  await c.node.start();
-  await c.unseal();
+  await c.resume();
   await settled(a, c);
 });

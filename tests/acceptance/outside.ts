@@ -2,11 +2,11 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer as createPlainServer, type RequestListener } from 'node:http';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { HttpReply, OutboundRequest } from '@holdfast/core/base/outside';
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 import type { Cleanup } from './site.ts';
 
 type Answering = { answer(question: OutboundRequest): Promise<HttpReply> };
@@ -37,8 +37,8 @@ export async function serveOutside<T extends Answering>(
   };
   const identity = { cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) };
   const listener = scheme === 'http' ? createPlainServer(serve) : createServer(identity, serve);
-  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-  const url = `${scheme}://127.0.0.1:${(listener.address() as AddressInfo).port}`;
+  const port = await listenLocally(listener);
+  const url = `${scheme}://127.0.0.1:${port}`;
   t.after(async () => {
     listener.close();
     listener.closeAllConnections();

@@ -38,6 +38,19 @@ async function tighten(site: Site, log: string): Promise<void> {
   for (const _use of [1, 2]) await site.must('POST', 'auth/approle/login', LOGIN);
 }
 
+/** Crashes `a`, promotes the stopped `b`, and waits until `b` knows which writes it lacks. */
+async function failOverAndRejoin(a: Site, b: Site): Promise<void> {
+  await a.node.stop('SIGKILL');
+  await b.resume();
+  await promote(b);
+  await a.resume();
+  await rejoin(a, b, 'back');
+  await until(
+    'the set is known',
+    async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
+  );
+}
+
 function assertNames(output: string): void {
   const words = new Set(output.split(/[\s"]+/));
   assert.deepEqual(
@@ -71,17 +84,7 @@ test('the restrictions and backup schedules that a crash failover lost are named
     path_prefix: folder,
     storage_type: 'local',
   });
-  await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
-  await promote(b);
-  await a.node.start();
-  await a.unseal();
-  await rejoin(a, b, 'back');
-  await until(
-    'the set is known',
-    async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
-  );
+  await failOverAndRejoin(a, b);
 
   const { id } = (await b.must('GET', 'sys/replication/dr/put-back')).data.sets[0];
   const token = `-dr-token=${await operationToken(a)}`;
@@ -121,17 +124,7 @@ test('a secret that followed a lost move returns after the move, or where an adm
   await b.node.stop('SIGKILL');
   await a.must('POST', 'sys/remount', { from: 'shop/secret', to: 'payroll/secret' });
   for (const name of ['bank', 'tax']) await a.must('POST', `payroll/secret/${name}`, { v: name });
-  await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
-  await promote(b);
-  await a.node.start();
-  await a.unseal();
-  await rejoin(a, b, 'back');
-  await until(
-    'the set is known',
-    async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
-  );
+  await failOverAndRejoin(a, b);
   const status = async (path: string) => (await b.call('GET', path)).status;
 
   const waiting = await b.cli(['operator', 'dr', 'put-back', '-yes', 'payroll/secret/bank']);

@@ -83,12 +83,10 @@ test('a primary that comes back after a promotion is fenced on contact and keeps
   await b.node.stop('SIGKILL');
   for (let i = 0; i < 3; i++) assert.equal((await put(a, `only-a/${i}`, i)).status, 200);
   await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await promote(b);
   assert.equal((await put(b, 'only-b', 1)).status, 200);
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await until('the old primary is fenced', async () => (await a.drStatus()).fenced?.epoch?.counter === 2);
   const write = await put(a, 'too-late', 1);
   assert.equal(write.status, 503);
@@ -133,8 +131,7 @@ test('key holders bring a replaced primary back when no token is left that it kn
   await promote(b);
   // A token that only the new primary knows is invalid on the old one.
   const later = (await b.must('POST', 'auth/token/create', { policies: ['root'] })).auth.client_token;
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await until('the old primary is fenced', async () => (await a.drStatus()).role === 'fenced');
   const demote = 'sys/replication/dr/primary/demote';
   assert.equal((await a.call('POST', demote, {}, { token: '' })).status, 400);

@@ -1,16 +1,16 @@
 /** The cluster port accepts only clusters of the replication set. */
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
-import { type AddressInfo, createConnection } from 'node:net';
+import { createConnection } from 'node:net';
 import { dirname } from 'node:path';
 import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { activate, activationToken, follow, put, type Site, startPair, startSite } from './site.ts';
 
@@ -151,14 +151,14 @@ test("the machine's CAs verify a proxy, also when VAULT_CACERT is set", async (t
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
     pipeline(socket, createConnection(Number(new URL(node.address).port), '127.0.0.1'), socket, () => {});
   });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(proxy);
   t.after(() => proxy.close());
   const env = {
     HOME: node.folder,
     SSL_CERT_DIR: dirname(node.tls.caFile),
     VAULT_ADDR: node.address,
     VAULT_CACERT: node.tls.caFile,
-    VAULT_PROXY_ADDR: `https://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+    VAULT_PROXY_ADDR: `https://127.0.0.1:${port}`,
   };
   assert.match((await runCli(['status'], { env })).stdout, /Sealed +false/);
   assert.equal(tunnels[0], new URL(node.address).host);

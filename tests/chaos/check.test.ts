@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type TlsFiles, writeTlsFiles } from '../../tools/cluster/certificates.ts';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 import {
   checkExactLoss,
   checkNothingLost,
@@ -40,11 +41,8 @@ before(async () => {
         : 403;
     response.writeHead(status).end(JSON.stringify({ data: { data: { value } } }));
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  assert.ok(address !== null && typeof address === 'object');
-  site = { rootToken: 'root', node: { address: `https://127.0.0.1:${address.port}`, tls } };
+  const port = await listenLocally(server);
+  site = { rootToken: 'root', node: { address: `https://127.0.0.1:${port}`, tls } };
 });
 
 after(async () => {

@@ -1,19 +1,17 @@
 /** Checks with a third-party linearizability checker the responses that clients got while nodes and their store failed. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { SEED, sized } from '../../tools/campaign.ts';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { buildChecker, checkLinearizable, type Operation } from './linearizable.ts';
 import type { Run } from './nodes/in-memory-main.ts';
 
 const RUNS = sized({ gate: 2, proof: 6 });
 
 function checkerFor(t: { after(end: () => void): void }): string {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-checker-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-checker-');
   return buildChecker(folder);
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 import { Random } from './random.ts';
 import { Relay } from './relay.ts';
 
@@ -18,12 +19,9 @@ async function stand(t: TestContext) {
       socket.write(`<${bytes.toString('latin1')}>`);
     });
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  assert.ok(address !== null && typeof address === 'object');
+  const port = await listenLocally(server);
   const relay = await Relay.open(new Random(1));
-  relay.forwardTo(address.port);
+  relay.forwardTo(port);
   t.after(async () => {
     await relay.close();
     for (const socket of received) socket.destroy();

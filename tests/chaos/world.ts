@@ -1,9 +1,6 @@
-/** The fixture of one scenario: its seeded randomness, its sites behind relays, and the order in which they are torn down. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Load } from '../../tools/cluster/load.ts';
 import { ClusterNode, type NodeOptions } from '../../tools/cluster/node.ts';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { type Cleanup, follow, Site, startSite } from '../acceptance/site.ts';
 import { History } from './history.ts';
 import { Random } from './random.ts';
@@ -99,9 +96,7 @@ export class World implements Cleanup {
 
   /** An empty folder that is removed at the end. */
   folder(name: string): string {
-    const path = mkdtempSync(join(tmpdir(), `holdfast-chaos-${name}-`));
-    this.after(async () => rmSync(path, { recursive: true, force: true }));
-    return path;
+    return scratchFolder(this, `holdfast-chaos-${name}-`);
   }
 
   async relay(): Promise<Relay> {

@@ -1,12 +1,11 @@
 /** What the DR pair reaches outside of both sites: the witness, and the receiver of its hooks. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { HookEvent } from '@holdfast/api/hooks';
 import { WitnessBucket } from '@holdfast/server/witness/testing/bucket';
 import { eventually } from '../../tools/cluster/eventually.ts';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 import type { World } from '../chaos/world.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -31,12 +30,12 @@ export async function startThirdSite(world: World): Promise<ThirdSite> {
       () => response.destroy(),
     ),
   );
-  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(receiver);
   world.after(async () => {
     receiver.close().closeAllConnections();
     witness[Symbol.dispose]();
   });
-  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+  const url = `http://127.0.0.1:${port}`;
   return {
     witness,
     stanzas: `\n${witness.stanza}\nhook "http" {\n  url = "${url}"\n  secret = "the life-cycle campaign"\n  events = ["dr.*"]\n}\n`,

@@ -1,6 +1,7 @@
 /** Allocates ports for the servers that tests start. No two processes that use this module get the same port. */
 import { randomInt } from 'node:crypto';
-import { createServer, type Server } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 
 /** Below the range from which Linux takes ports for outgoing connections (32768 and up). */
 const PORT_FIRST = 12_000;
@@ -35,6 +36,13 @@ export async function freePort(): Promise<number> {
     return port;
   }
   throw new Error('no free port was found');
+}
+
+/** Lets a server in this process listen on 127.0.0.1, and returns the port that the system chose. */
+export async function listenLocally(server: Server): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  // Only a Unix socket has a string as its address.
+  return (server.address() as AddressInfo).port;
 }
 
 function listening(port: number, host: string): Promise<Server | undefined> {

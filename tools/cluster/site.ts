@@ -54,10 +54,15 @@ export class Site {
     await this.node.stop(signal);
   }
 
-  async restart(): Promise<void> {
-    await this.node.stop('SIGTERM');
+  /** Starts and unseals the stopped node. */
+  async resume(): Promise<void> {
     await this.node.start();
     await this.unseal();
+  }
+
+  async restart(signal?: 'SIGKILL'): Promise<void> {
+    await this.node.stop(signal);
+    await this.resume();
   }
 
   async drStatus(): Promise<AnyJson> {

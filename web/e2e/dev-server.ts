@@ -4,10 +4,24 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { after } from 'node:test';
+import type { Browser } from 'playwright';
 import { ExitWatch } from '../../tools/cluster/exit-watch.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { ROOT } from '../../tools/layers.ts';
+import { openChromium } from './chromium.ts';
+
+/** A dev server and a browser for all tests of a file. Both end after its last test. */
+export async function startDevSuite(config = ''): Promise<{ server: DevServer; browser: Browser }> {
+  const browser = await openChromium();
+  const server = await DevServer.start(config);
+  after(async () => {
+    await browser.close();
+    await server[Symbol.asyncDispose]();
+  });
+  return { server, browser };
+}
 
 export class DevServer implements AsyncDisposable {
   readonly address: string;

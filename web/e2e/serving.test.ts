@@ -1,26 +1,15 @@
 /** How the server serves the interface, as a browser sees it: where it is, what its policy stops, what it forgets. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { describe, test } from 'node:test';
 import { startUninitialized } from '../../tests/acceptance/site.ts';
-import { openChromium } from './chromium.ts';
-import { DevServer } from './dev-server.ts';
+import { startDevSuite } from './dev-server.ts';
 import { expect, withPath } from './expect.ts';
 import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
+const { server, browser } = await startDevSuite();
+
 describe('serving the interface', () => {
-  let server: DevServer;
-  let browser: Browser;
-
-  before(async () => {
-    [server, browser] = await Promise.all([DevServer.start(), openChromium()]);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
-  });
-
   test('the root of the server leads to the interface', async () => {
     const visitor = await Visitor.open(browser, server.address);
     await visitor.page.goto(`${server.address}/`);

@@ -1,34 +1,24 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { RequestError } from '../failure.ts';
-import { selfSigned } from '../testing/self-signed.ts';
+import { NO_TLS, selfSigned } from '../testing/self-signed.ts';
 import { parseAddress, requestUrl, sanitizePath } from './address.ts';
 import { Client } from './client.ts';
 import { ApiError } from './errors.ts';
 import { tlsFiles } from './tls-files.ts';
-
-const NO_TLS = {
-  caCert: '',
-  caCertBytes: '',
-  caPath: '',
-  clientCert: '',
-  clientKey: '',
-  serverName: '',
-  skipVerify: true,
-};
 
 test('a redirect from TLS to plain text is not followed', async () => {
   const server = createServer(selfSigned(), (_request, response) => {
     response.writeHead(307, { Location: 'http://127.0.0.1:1/v1/x' });
     response.end();
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const port = await listenLocally(server);
   const client = new Client({
-    address: parseAddress(`https://127.0.0.1:${(server.address() as AddressInfo).port}`),
+    address: parseAddress(`https://127.0.0.1:${port}`),
     transport: {
-      tls: tlsFiles(NO_TLS),
+      tls: tlsFiles({ ...NO_TLS, skipVerify: true }),
       maxRetries: 0,
       timeoutMs: 60_000,
       proxyEnv: undefined,

@@ -1,28 +1,26 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer as createPlainServer, type Server } from 'node:http';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { certify, pkcs7Bundle } from '@holdfast/core/base/x509/testing/authority';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { run } from '../run.ts';
 import { pretendedHost } from '../testing/pretended-host.ts';
 import { selfSigned } from '../testing/self-signed.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-tls-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-tls-');
 
 const pair = selfSigned();
 const address = await listening(createServer(pair, (_request, response) => response.end('{"data":{"a":1}}')));
 
 async function listening(server: Server): Promise<string> {
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   after(() => server.close());
-  return `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `https://127.0.0.1:${port}`;
 }
 
 function file(name: string, content: string | Buffer): string {

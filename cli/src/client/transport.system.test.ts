@@ -1,29 +1,19 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer as createTlsServer } from 'node:https';
-import { type AddressInfo, createServer as createTcpServer } from 'node:net';
-import { tmpdir } from 'node:os';
+import { createServer as createTcpServer } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { certificateFor, httpProxy, listening } from '@holdfast/server/outside/testing/proxies';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { fakeServer } from '../testing/fake-server.ts';
-import { selfSigned } from '../testing/self-signed.ts';
+import { NO_TLS, selfSigned } from '../testing/self-signed.ts';
 import { TransportError } from './errors.ts';
 import { tlsFiles } from './tls-files.ts';
 import { type Exchange, exchange, type TransportSettings } from './transport.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-cli-'));
-after(() => rmSync(folder, { recursive: true }));
-
-const NO_TLS = {
-  caCert: '',
-  caCertBytes: '',
-  caPath: '',
-  clientCert: '',
-  clientKey: '',
-  serverName: '',
-  skipVerify: false,
-};
+const folder = scratchFolder({ after }, 'holdfast-cli-');
 
 function settings(change: Partial<TransportSettings> = {}): TransportSettings {
   return {
@@ -137,8 +127,8 @@ test('a missing unix socket is named', async () => {
 
 test('a server that never responds hits the deadline', async () => {
   const silent = createTcpServer(() => {});
-  await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
-  const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}/v1/x`;
+  const port = await listenLocally(silent);
+  const url = `http://127.0.0.1:${port}/v1/x`;
   const cause = await causeOf(exchange(settings({ timeoutMs: 20 }), get(url)));
   silent.close();
   assert.equal(cause, `Get "${url}": context deadline exceeded`);
@@ -155,8 +145,8 @@ for (const [kind, issuer] of Object.entries({ roots: undefined, 'certificates be
   test(`TLS: unknown ${kind} are refused, named ones and -tls-skip-verify accepted`, async () => {
     const pair = selfSigned(issuer);
     const server = createTlsServer(pair, (_request, response) => response.end('secret'));
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/v1/x`;
+    const port = await listenLocally(server);
+    const url = `https://127.0.0.1:${port}/v1/x`;
     const caCert = join(folder, 'ca.pem');
     writeFileSync(caCert, pair.cert);
     try {

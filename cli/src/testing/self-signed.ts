@@ -52,3 +52,14 @@ function der(tag: number, ...content: readonly Buffer[]): Buffer {
         : Buffer.from([0x82, body.length >> 8, body.length & 0xff]);
   return Buffer.concat([Buffer.from([tag]), length, body]);
 }
+
+/** A client's TLS settings when nothing is configured. */
+export const NO_TLS = {
+  caCert: '',
+  caCertBytes: '',
+  caPath: '',
+  clientCert: '',
+  clientKey: '',
+  serverName: '',
+  skipVerify: false,
+};

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { withoutConnections } from '../outside/testing/no-connections.ts';
 import { systemEnv } from '../testing/system-env.ts';
 import { unwrapOverHttp } from './unwrap.ts';
@@ -17,10 +18,8 @@ const CALL = { token: 'a.b.c', caFile: '', caPath: '', caCert: '', clientCertPem
 
 async function serving(listener: RequestListener): Promise<{ address: string; server: Server }> {
   const server = createServer(listener);
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  assert.ok(typeof address === 'object' && address !== null);
-  return { address: `http://127.0.0.1:${address.port}`, server };
+  const port = await listenLocally(server);
+  return { address: `http://127.0.0.1:${port}`, server };
 }
 
 test("the token is sent as the client token of one PUT, and the response's data is returned", async () => {
@@ -132,10 +131,8 @@ test('no variable of the environment switches off the check of certificates', as
       response.end('{"data":{}}');
     },
   );
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  assert.ok(typeof address === 'object' && address !== null);
-  const apiAddress = `https://127.0.0.1:${address.port}`;
+  const port = await listenLocally(server);
+  const apiAddress = `https://127.0.0.1:${port}`;
   process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0';
   try {
     await assert.rejects(

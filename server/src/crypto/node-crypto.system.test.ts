@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { type AddressInfo, connect as tcp } from 'node:net';
+import { connect as tcp } from 'node:net';
 import { describe, test } from 'node:test';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { fromHex, text, toBase64, toHex, utf8 } from '@holdfast/core/base/bytes';
 import type { Certificate } from '@holdfast/core/base/crypto';
 import { Refusal } from '@holdfast/core/base/refusal';
 import { createMessage, decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto, threadsOf } from './node-crypto.ts';
 
 const crypto = nodeCrypto();
@@ -262,8 +263,7 @@ describe('certificates', () => {
     });
     const server = createServer({ ...tls(one), requestCert: true });
     const accepted = new Promise<TLSSocket>((resolve) => server.once('secureConnection', resolve));
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const { port } = server.address() as AddressInfo;
+    const port = await listenLocally(server);
     const client = connect({ socket: tcp(port, '127.0.0.1'), servername: 'one', ...tls(other) });
     await new Promise((resolve, reject) => client.once('secureConnect', resolve).once('error', reject));
     const peer = await accepted;

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
@@ -13,18 +12,19 @@ import { createScope } from '@holdfast/core/base/scope';
 import koffi from 'koffi';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { withVariables } from '../outside/testing/proxies.ts';
 import { EVENT, edgeOf, execStanza, runHook } from './testing/configured.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-hooks-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-hooks-');
 
 const httpStanza = (url: string, more = 'secret = "s"') => `hook "http" {\n url = "${url}"\n${more}\n}`;
 
 async function listen(t: TestContext, server: Server): Promise<string> {
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   t.after(() => server.close().closeAllConnections());
-  return `127.0.0.1:${Object(server.address()).port}`;
+  return `127.0.0.1:${port}`;
 }
 
 async function receiver(t: TestContext, respond: RequestListener = (_, response) => response.end()) {

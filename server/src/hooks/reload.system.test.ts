@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { parseConfig } from '../config/load.ts';
 import { edges } from '../edges.ts';
 import { release } from '../release.ts';
@@ -11,8 +11,7 @@ import { startServer } from '../start-server.ts';
 import { execStanza } from './testing/configured.ts';
 
 test('a reload adopts usable hooks and protects their files, and keeps them when the next ones are unusable', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-hooks-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'holdfast-hooks-');
   const address = `127.0.0.1:${await freePort()}`;
   const base = `storage "inmem" {}\nrequest_workers = 0\nlistener "tcp" { address = "${address}", tls_disable = true }`;
   const configOf = (text: string) => parseConfig([{ file: 'c.hcl', text: `${base}\n${text}` }], {});

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { test } from 'node:test';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { generateDevCertificates } from '../dev/dev-certificates.ts';
 import { systemClock } from '../process/system-env.ts';
@@ -93,9 +93,9 @@ test('LIST stays LIST when the client sends again before the server has finished
   server.on('clientError', (error, socket) => continueWithList(server, error, socket as Socket));
   let parsers = 0;
   server.on('connection', () => parsers++);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   t.after(() => server.close().closeAllConnections());
-  using client = new RawClient((server.address() as AddressInfo).port);
+  using client = new RawClient(port);
   for (const path of ['a', 'b', 'c', 'd']) {
     client.send(head('LIST', path));
     await client.answer();

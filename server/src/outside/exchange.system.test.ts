@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { type TestContext, test } from 'node:test';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { streamed } from './exchange.ts';
 
 /** A response of which the first part has arrived. */
@@ -10,9 +11,9 @@ async function begun(t: TestContext, signal = new AbortController().signal) {
   const server = createServer((_request, response) =>
     response.write('first', () => served.resolve(response)),
   );
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   t.after(() => server.close().closeAllConnections());
-  const url = new URL(`http://127.0.0.1:${Object(server.address()).port}`);
+  const url = new URL(`http://127.0.0.1:${port}`);
   const { body } = await streamed(
     { method: 'GET', url, headers: {}, isDirect: true, msMax: 120_000 },
     signal,

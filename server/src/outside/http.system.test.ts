@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { text } from '@holdfast/core/base/bytes';
 import { HTTP_REPLY_BYTES_MAX } from '@holdfast/core/base/outside';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { httpOutside } from './http.ts';
 import { withoutConnections } from './testing/no-connections.ts';
@@ -14,10 +14,10 @@ type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 async function serve(t: TestContext, handler: Handler): Promise<string> {
   const server = createServer(handler);
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const port = await listenLocally(server);
   t.after(() => server.closeAllConnections());
   t.after(() => void server.close());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `http://127.0.0.1:${port}`;
 }
 
 const never = new AbortController().signal;
@@ -135,9 +135,8 @@ test('a server is verified against the given CAs and the requested name', async 
     { cert: pem('CERTIFICATE', leaf.certificate), key: pem('PRIVATE KEY', leaf.privateKey) },
     (_request, response) => response.end('hello'),
   );
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const port = await listenLocally(server);
   t.after(() => void server.close());
-  const { port } = server.address() as AddressInfo;
   const caPem = pem('CERTIFICATE', authority.certificate);
   const get = (host: string, ca: object) =>
     httpOutside.http({ method: 'GET', url: `https://${host}:${port}/`, ...ca }, never);

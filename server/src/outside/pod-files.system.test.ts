@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { readPodFiles } from './pod-files.ts';
 
 test('a pod has a CA and a token, and a server elsewhere has none', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-pod-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-pod-');
   assert.deepEqual(await readPodFiles(folder), { caPem: undefined, token: undefined });
   writeFileSync(join(folder, 'ca.crt'), 'an authority');
   writeFileSync(join(folder, 'token'), 'one');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { streamed } from './exchange.ts';
 
 test('streamed requests share a connection by its signal, which closes it', async (t) => {
@@ -10,13 +10,11 @@ test('streamed requests share a connection by its signal, which closes it', asyn
   const server = createServer((_request, response) => response.writeHead(429).end(String(closed.length)));
   server.keepAliveTimeout = 0;
   server.on('connection', (socket) => closed.push(new Promise((done) => socket.on('close', done))));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   t.after(() => server.close());
-  const address = server.address();
-  assert.ok(address !== null && typeof address === 'object');
   const question = {
     method: 'GET',
-    url: new URL(`http://127.0.0.1:${address.port}`),
+    url: new URL(`http://127.0.0.1:${port}`),
     headers: {},
     isDirect: true,
   };

@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { loadConfig } from '../config/load.ts';
 import { testCertificates } from '../http/testing/certificates.ts';
 import { standbyFacts } from './standby-facts.ts';
@@ -12,9 +13,7 @@ test('the host reports a port in use, its certificates, and its disk', async () 
   using files = await testCertificates();
   const folder = mkdtempSync(join(tmpdir(), 'standby-'));
   const other = createServer((socket) => socket.destroy());
-  await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
-  const address = other.address();
-  assert.ok(address !== null && typeof address === 'object');
+  const port = await listenLocally(other);
   const facts = (certFile: string) => {
     const file = join(folder, 'server.hcl');
     writeFileSync(
@@ -22,11 +21,11 @@ test('the host reports a port in use, its certificates, and its disk', async () 
       `storage "raft" { path = "${folder}" }
        listener "tcp" {
          address = "127.0.0.1:8200"
-         cluster_address = "127.0.0.1:${address.port}"
+         cluster_address = "127.0.0.1:${port}"
          tls_cert_file = "${files.certFile}"
          tls_key_file = "${files.keyFile}"
        }
-       cluster_addr = "https://127.0.0.1:${address.port}"
+       cluster_addr = "https://127.0.0.1:${port}"
        api_addr = "https://127.0.0.1:8200"`,
     );
     const config = loadConfig([file], {});
@@ -40,15 +39,15 @@ test('the host reports a port in use, its certificates, and its disk', async () 
     `storage "postgresql" { connection_url = "postgres://vault@127.0.0.1/vault" }
      listener "tcp" {
        address = "127.0.0.1:8200"
-       cluster_address = "127.0.0.1:${address.port}"
+       cluster_address = "127.0.0.1:${port}"
        tls_disable = true
      }
-     cluster_addr = "https://127.0.0.1:${address.port}"
+     cluster_addr = "https://127.0.0.1:${port}"
      api_addr = "http://127.0.0.1:8200"`,
   );
   // Its nodes listen there themselves, for the requests of standbys.
   const shared = await standbyFacts(loadConfig([postgresql], {}));
-  assert.deepEqual(shared.clusterPorts, [{ address: `127.0.0.1:${address.port}`, problem: undefined }]);
+  assert.deepEqual(shared.clusterPorts, [{ address: `127.0.0.1:${port}`, problem: undefined }]);
   assert.match(taken.clusterPorts[0]?.problem ?? '', /another program/);
   assert.ok(Number(taken.certificates[0]?.validUntil) > Number(taken.certificates[0]?.validFrom));
   assert.ok(Number(taken.disk?.freeBytes) > 0);

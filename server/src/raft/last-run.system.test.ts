@@ -1,17 +1,16 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { systemEnv } from '../testing/system-env.ts';
 import { LAST_RUN_FILE, LastRun } from './last-run.ts';
 
 test('only the same cluster at the former address makes a single node a copy', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'holdfast-last-run-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = scratchFolder(t, 'holdfast-last-run-');
   let [status, requests] = ['{"cluster_id":"one"}', 0];
   const server = createServer((_, response) => {
     requests += 1;

@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import { MemoryLog } from '@holdfast/core/cluster/replica/testing/memory-log';
 import { DamagedData } from '@holdfast/core/storage/engine/engine';
 import { CURRENT_ROW, RowKeys } from '@holdfast/core/storage/ledger/layout/rows';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { systemEnv } from '../testing/system-env.ts';
 import { writeStores } from './member/testing/stores.ts';
 import { openStore } from './open.ts';
 
 test('only a member sets a damaged root aside, once, and its data stays', async (t) => {
-  const root = mkdtempSync(join(tmpdir(), 'holdfast-open-'));
-  t.after(() => rmSync(root, { recursive: true }));
+  const root = scratchFolder(t, 'holdfast-open-');
   const env = systemEnv();
   const path = join(root, 'current');
   await writeStores(env, new MemoryLog().handle(), { behind: join(root, 'behind'), current: path });

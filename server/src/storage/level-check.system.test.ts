@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { LostFile } from '@holdfast/core/storage/engine/volume';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { sizesFor } from './free-space.ts';
 import { openLevelEngine } from './level.ts';
 import { ALWAYS_CHECKED_BYTES_MAX, checkLevelTables } from './level-check.ts';
@@ -17,8 +17,7 @@ const opened = (path: string) => openLevelEngine(path, { type: 'file' });
 
 /** A closed database with one table, to which `damage` is applied. */
 async function folderWith(t: TestContext, damage: (table: Buffer) => unknown, lastBytes = 1) {
-  const path = mkdtempSync(join(tmpdir(), 'holdfast-table-'));
-  t.after(() => rmSync(path, { recursive: true }));
+  const path = scratchFolder(t, 'holdfast-table-');
   const database = databaseIn(path, sizesFor(0));
   for (const key of ['apple', 'berry', 'cherry', 'date']) await database.put(key, Buffer.alloc(9000, '.'));
   await database.put('fig', Buffer.alloc(lastBytes));

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { openDiskVolume } from './disk-volume.ts';
 import { SpareFile } from './free-space.ts';
 
@@ -12,8 +12,7 @@ const ROUNDS = 12;
 const ROWS = 150;
 
 function volumeFor(t: TestContext) {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-checkpoint-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-checkpoint-');
   return openDiskVolume(folder, new SpareFile(folder));
 }
 

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { openLevelEngine } from './level.ts';
 import { checkLevelLogs } from './level-log.ts';
 
 /** Creates a folder with `commits` commits of `bytes` each in its log. Returns the paths of the folder and the log. */
 async function logOf(t: TestContext, commits: number, bytes: number): Promise<{ path: string; log: string }> {
-  const path = mkdtempSync(join(tmpdir(), 'holdfast-log-'));
-  t.after(() => rmSync(path, { recursive: true }));
+  const path = scratchFolder(t, 'holdfast-log-');
   const engine = await openLevelEngine(path, { type: 'raft' });
   const fence = await engine.acquire();
   for (let i = 0; i < commits; i++) {

@@ -50,8 +50,7 @@ async function startAtUnknownPort(site: Site): Promise<void> {
     configFile,
     readFileSync(configFile, 'utf8').replaceAll(`:${clusterPort}"`, `:${await freePort()}"`),
   );
-  await site.node.start();
-  await site.unseal();
+  await site.resume();
 }
 
 test('HAProxy avoids a former primary that was never fenced, until the newer one is lost', async (t) => {

@@ -53,15 +53,13 @@ test('writes stop without the secondary; writes during a suspension are put back
   await a.must('POST', 'auth/token/revoke', { token: auth.client_token });
   await a.node.stop('SIGKILL');
 
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await promote(b);
   assert.equal(await get(b, 'db'), 'old');
   await put(b, 'db', 'newer');
   assert.match(await dr(b, 0, 'put-back'), /appear once it has rejoined/);
   assert.match(await dr(b, 0, 'grace', '-end'), /No grace period is active/);
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await rejoin(a, b, 'a');
 
   const lookUp = () => b.call('GET', 'auth/token/lookup-self', undefined, { token: auth.client_token });

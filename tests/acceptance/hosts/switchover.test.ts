@@ -4,8 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -15,6 +14,7 @@ import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needPrograms, needVault } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
 import { activate, activationToken, type Site, startPair } from '../site.ts';
 import { caBundleOf, clientOf, FlawlessClients, operatorOf } from '../switchover-load.ts';
@@ -169,8 +169,7 @@ async function switchUnderLoad(
 ) {
   const [a, b] = [first.at(-1), second.at(-1)];
   assert.ok(a !== undefined && b !== undefined);
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-switchover-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-switchover-');
   const sites = [...first, ...second];
   const ca = caBundleOf(sites);
   writeFileSync(join(folder, 'ca.pem'), ca);

@@ -12,16 +12,11 @@ const NODES = 3;
 const WRITES = 40;
 const WRITERS = 6;
 
-async function startAgain(site: Site): Promise<void> {
-  await site.node.start();
-  await site.unseal();
-}
-
 /** Each way in which a cluster loses its active node, and how that one comes back. */
 const LOSSES: Readonly<Record<string, (active: Site) => Promise<() => Promise<void> | void>>> = {
   'is killed': async (active) => {
     await active.node.stop('SIGKILL');
-    return () => startAgain(active);
+    return () => active.resume();
   },
   'steps down': async (active) => {
     await active.must('PUT', 'sys/step-down');
@@ -33,7 +28,7 @@ const LOSSES: Readonly<Record<string, (active: Site) => Promise<() => Promise<vo
   },
   'is shut down': async (active) => {
     await active.node.stop('SIGTERM');
-    return () => startAgain(active);
+    return () => active.resume();
   },
   'is sealed': async (active) => {
     await active.must('PUT', 'sys/seal');

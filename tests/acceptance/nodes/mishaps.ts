@@ -1,8 +1,6 @@
 /** A logged-in operator disables and recovers mounts while a logged-in application writes through every node. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import type { Cleanup, Site } from '../site.ts';
 import { whileWriting } from '../writers.ts';
 import { insist } from './cluster.ts';
@@ -35,8 +33,7 @@ export async function logIn(site: Site, user: keyof typeof POLICIES): Promise<st
 
 /** All nodes of both clusters share the directory. */
 export async function startBackups(t: Cleanup, site: Site): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-backups-'));
-  t.after(async () => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-backups-');
   await insist(site, 'sys/replication/dr/backup/config/shared', {
     path_prefix: folder,
     verify_interval: 0,

@@ -35,8 +35,7 @@ test('each side follows the active node of the other, before and after a switcho
   await first.node.stop('SIGKILL');
   await write(second, 'after the first was killed');
   await settled(second, disk);
-  await first.node.start();
-  await first.unseal();
+  await first.resume();
   await settled(sites, disk);
   assert.equal((await first.call('GET', 'sys/health')).status, 429);
 

@@ -38,8 +38,7 @@ type DamageOutcome = 'halted' | 'refused' | 'fenced' | 'whole';
 async function outcomeOf(place: RelayedSite, history: History): Promise<DamageOutcome> {
   const { site } = place;
   try {
-    await site.node.start();
-    await site.unseal();
+    await site.resume();
   } catch {
     return 'halted';
   }
@@ -161,8 +160,7 @@ export const rotSecondaryScenario: Scenario = {
       // Tables are checked only when they are opened.
       b.site.node.mayExit = running ? 'or-abort' : true;
       if (running) {
-        await b.site.node.start();
-        await b.site.unseal();
+        await b.site.resume();
       }
       const done = damageSome(world, dataFolder);
       const word = await secondaryOutcome(a, b, running, history).catch((error: unknown) => {
@@ -179,8 +177,7 @@ export const rotSecondaryScenario: Scenario = {
     }
     assertNoComplaints(complaints);
     b.site.node.mayExit = false;
-    await b.site.node.start();
-    await b.site.unseal();
+    await b.site.resume();
     await checkBoth(world, a.site, b.site, history);
     return JSON.stringify(seen);
   },
@@ -198,8 +195,7 @@ async function secondaryOutcome(
 ): Promise<string> {
   if (running) await b.site.node.stop('SIGTERM');
   try {
-    await b.site.node.start();
-    await b.site.unseal();
+    await b.site.resume();
   } catch {
     return 'halted';
   }

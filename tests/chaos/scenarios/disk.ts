@@ -157,8 +157,7 @@ export const diskFullScenario: Scenario = {
     for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
       await a.site.node.stop(signal);
       fill(a.site, 0);
-      await a.site.node.start();
-      await a.site.unseal();
+      await a.site.resume();
       await checkNothingLost(world, a.site, history);
       const late = await put(a.site, 'late', 1);
       if (late.status !== 500)

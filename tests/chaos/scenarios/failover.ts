@@ -44,8 +44,7 @@ export const failoverScenario: Scenario = {
       await promote(standby.site);
       const { last_promotion: promotion } = await standby.site.drStatus();
       primary.links.heal();
-      await primary.site.node.start();
-      await primary.site.unseal();
+      await primary.site.resume();
       await fenced(primary);
       const oldHead = await demoteFenced(primary);
       await rejoin(primary.site, standby.site, `round-${round}`);

@@ -9,8 +9,7 @@ const MOMENT_MS_MAX = 60;
 async function comeBack(places: readonly RelayedSite[]): Promise<void> {
   await Promise.all(
     places.map(async ({ site }) => {
-      await site.node.start();
-      await site.unseal();
+      await site.resume();
     }),
   );
 }

@@ -44,7 +44,7 @@ export const secondDisasterScenario: Scenario = {
         async () => b.links.happened.bytes >= lostAt || (await a.site.drStatus()).state === 'stream-wals',
       );
       await kill(b);
-      if (round % 2 === 1) await kill(a).then(() => restart(a));
+      if (round % 2 === 1) await kill(a).then(() => a.site.resume());
       await until('a has left the sync', async () => (await a.site.drStatus()).role === 'secondary');
       await promote(a.site);
 
@@ -72,13 +72,8 @@ async function kill({ site, links }: RelayedSite): Promise<void> {
   links.heal();
 }
 
-async function restart({ site }: RelayedSite): Promise<void> {
-  await site.node.start();
-  await site.unseal();
-}
-
 async function restartFenced(place: RelayedSite): Promise<void> {
-  await restart(place);
+  await place.site.resume();
   await fenced(place);
   await demoteFenced(place);
 }

@@ -33,8 +33,7 @@ test('on-call fails over, recovers a mount and fails back in the browser', async
     ({ data }) => data.possible === 'yes',
   );
 
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const active = await dublin.active();
   const standby = dublin.servers.find((server) => server !== active) ?? assert.fail('no standby node');
   const visitor = await Visitor.open(browser, standby.node.address, '/dr/failover');

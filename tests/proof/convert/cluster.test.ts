@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import {
   becomesUnsealed,
   type RaftSites,
@@ -23,7 +24,6 @@ import {
   staticSeal,
   transitSeal,
 } from '../../acceptance/site.ts';
-import { scratchFolder } from '../seals/sealed-server.ts';
 import { programOf, restoreInto, saveSnapshot, startSource } from './source.ts';
 
 const VAULT = 'vault-2.0.1';
@@ -118,7 +118,7 @@ test('three Raft nodes with an auto seal', async (t) => {
 });
 
 test('a DR primary tries and restores the file storage of a Vault, and its secondary keeps the former data', async (t) => {
-  const dataFolder = scratchFolder(t);
+  const dataFolder = scratchFolder(t, 'holdfast-seal-');
   const [vault, target, secondary] = await Promise.all([
     filledVault(t, { storage: 'file', dataFolder }),
     startSite(t, 'target'),

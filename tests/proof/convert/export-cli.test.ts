@@ -140,8 +140,7 @@ test('an export of a DR pair', async (t) => {
     assert.deepEqual(await ended, [2, null]);
     assert.match(output.text, /the target[\s\S]*serves as before/);
     assert.equal((await put(a, 'meanwhile', 2)).status, 200);
-    await target.node.start();
-    await target.unseal();
+    await target.resume();
     await until('the target serves', async () => (await target.call('GET', 'sys/mounts')).status === 200);
     assert.ok(await isEmpty(target));
   });
@@ -188,9 +187,7 @@ test('neither a forgotten terminal nor a restore undoes a completed export', asy
   const forgotten = await begin(site, target, [], true);
   await site.must('DELETE', 'sys/export');
   assert.equal((await runExport(site, target)).status, 0);
-  await site.node.stop();
-  await site.node.start();
-  await site.unseal();
+  await site.restart();
   await until('it is active', async () => (await site.call('GET', 'sys/export')).status === 200);
   forgotten.child.stdin.end('\n');
   assert.deepEqual(await forgotten.ended, [2, null]);

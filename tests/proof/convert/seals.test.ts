@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { stanza } from '@holdfast/server/seal/testing/open-seal';
 import { packFileStorage } from '@holdfast/server/snapshot/file-storage';
 import { activeOf } from '../../../tools/cluster/node.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { staticSeal } from '../../acceptance/site.ts';
-import { scratchFolder } from '../seals/sealed-server.ts';
 import { keyOf, opened, opensWithSeal, received, snapshotOf } from './opened.ts';
 import { programOf, sourceCli, startSource } from './source.ts';
 
@@ -29,7 +29,7 @@ test('OpenBao opens with a static seal, and its sealed namespace with its own sh
 });
 
 test('the data of Vault 1.1.3 opens as files, after a move to Raft, and after a migration to a transit seal', async (t) => {
-  const folder = scratchFolder(t);
+  const folder = scratchFolder(t, 'holdfast-seal-');
   const [files, raft, plan] = [join(folder, 'files'), join(folder, 'raft'), join(folder, 'migrate.hcl')];
   const source = await startSource(t, 'vault-v1.1.3', { storage: 'file', dataFolder: files });
   const { node } = source;

@@ -26,8 +26,7 @@ export async function recordPrimary(t: Cleanup, output: string, writes: number):
   };
   const restart = async (signal: NodeJS.Signals): Promise<void> => {
     await tracer.stop(site.node, signal);
-    await site.node.start();
-    await site.unseal();
+    await site.resume();
   };
   await load.upTo(Math.floor(writes / 16));
   await changeRole('primary', 'sys/replication/dr/primary/enable');

@@ -23,13 +23,11 @@ export async function recordRejoin(t: Cleanup, output: string, writes: number): 
   await b.node.stop('SIGKILL');
   await load.upTo(Math.floor(writes / 3));
   await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await promote(b);
   active = b;
   await load.upTo(writes);
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await fenced({ name: 'recorded', site: a });
   await demoteFenced({ name: 'recorded', site: a });
   const [before, successor] = [await a.drStatus(), await b.drStatus()];
@@ -37,8 +35,7 @@ export async function recordRejoin(t: Cleanup, output: string, writes: number): 
 
   const tracer = new Tracer(output, dataFolder);
   a.node.launch = tracer.launch;
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await rejoin(a, b, 'recorded');
   await settled(b, a);
   const after = await b.drStatus();

@@ -73,9 +73,7 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
 
   const stopWatching = watchHeads(a, b, heads, roots);
   await load.upTo(Math.floor(writes / 2));
-  await a.node.stop('SIGKILL');
-  await a.node.start();
-  await a.unseal();
+  await a.restart('SIGKILL');
   await load.upTo(Math.floor((writes * 2) / 3));
   await settled(a, b);
   await stopWatching();

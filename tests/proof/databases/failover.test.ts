@@ -110,8 +110,7 @@ test('after a crash failover every user ends, none ends early, and every passwor
   });
   await issue(a, issued, USERS / 2, () => a.node.stop('SIGKILL'));
   const crashTime = Date.now();
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await promote(b, undefined, { force: true });
   const servedTime = Date.now();
   await issue(b, issued, USERS);

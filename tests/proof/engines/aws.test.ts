@@ -102,8 +102,7 @@ test('the AWS secrets engine against moto', async (t) => {
       const lost = await read(a, 'creds/reader');
       assert.match(String((await a.must('POST', 'aws/config/rotate-root')).warnings), /is still valid/);
       await a.node.stop('SIGKILL');
-      await b.node.start();
-      await b.unseal();
+      await b.resume();
       await promote(b);
       await until(
         'the user has a lease',

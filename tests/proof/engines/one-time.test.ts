@@ -29,8 +29,7 @@ test('a promoted cluster signs with the same CA, and refuses the passwords and c
   await b.node.stop('SIGKILL');
   await a.must('POST', 'ssh/verify', { otp: late.data.key });
   await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await promote(b);
 
   assert.equal((await b.call('GET', 'ssh/public_key', undefined, { token: '' })).text, public_key);
@@ -47,8 +46,7 @@ test('a promoted cluster signs with the same CA, and refuses the passwords and c
   assert.deepEqual((await b.must('POST', 'totp/code/unused', code)).data, { valid: true });
 
   // The failover lost one use, and the former primary reports it.
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await rejoin(a, b, 'back');
   await until(
     'the set is reviewed',

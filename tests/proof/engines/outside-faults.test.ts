@@ -21,9 +21,9 @@ import { configWith, NEVER, openSeal, stanza } from '@holdfast/server/seal/testi
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { CloudKms } from '../seals/cloud-kms.ts';
 import { CLIENT, KeyVault } from '../seals/key-vault.ts';
-import { scratchFolder } from '../seals/sealed-server.ts';
 import { jsonApi } from '../seals/stand-in.ts';
 
 type Service = {
@@ -61,7 +61,7 @@ async function register(registry: Registry): Promise<void> {
 }
 
 test('external services that misbehave', { concurrency: true }, async (t) => {
-  const folder = scratchFolder(t);
+  const folder = scratchFolder(t, 'holdfast-seal-');
   const write = (name: string, text: string) => {
     writeFileSync(join(folder, name), text);
     return join(folder, name);

@@ -27,8 +27,7 @@ test('the promoted cluster issues under the same root, and lists the revocations
   await a.must('GET', 'pki/crl/rotate');
   const lost = await crl(a);
   await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await promote(b, await operationToken(b));
 
   assert.deepEqual(serialsOn(await crl(b)), serialsOn(before));

@@ -103,15 +103,13 @@ test('AWS logins', async (suite) => {
       await a.must('POST', `auth/aws/roletag-denylist/${btoa(denied)}`);
       await renew(a, host.client_token);
       await a.node.stop('SIGKILL');
-      await b.node.start();
-      await b.unseal();
+      await b.resume();
       await promote(b);
       for (const { client_token } of [person, host]) await renew(b, client_token);
       assert.match((await b.call(...ec2Login(0, 'other'))).text, /client nonce mismatch/);
       await b.must(...ec2Login(0, 'first'));
 
-      await a.node.start();
-      await a.unseal();
+      await a.resume();
       await rejoin(a, b, 'back');
       await until(
         'the set is known',

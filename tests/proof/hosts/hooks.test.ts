@@ -1,7 +1,6 @@
 /** The example hooks for HAProxy and Route 53. That for Kubernetes is in platforms/kubernetes.test.ts. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { execStanza, runHook } from '../../../server/src/hooks/testing/configured.ts';
@@ -9,14 +8,14 @@ import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needMoto, needPrograms } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { follow, operationToken, startSite } from '../../acceptance/site.ts';
 import { startMoto } from '../moto.ts';
 import { example, followsTheHighestEpoch } from './hook-examples.ts';
 
 test('a failover moves HAProxy to the new primary, and the report says so', async (t) => {
   needPrograms('haproxy');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-hooks-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'holdfast-hooks-');
   const front = `127.0.0.1:${await freePort()}`;
   const stanzaOf = (site: string, socket = 'admin') =>
     execStanza(['python3', example('haproxy.py'), join(folder, socket), String('abcd'.indexOf(site) + 1)]);

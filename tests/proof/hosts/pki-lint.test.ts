@@ -1,11 +1,11 @@
 /** OpenSSL trusts the certificates, CRLs and OCSP responses of each type of key, and pkilint finds no error in them. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { needPkilint, needPrograms } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { startSite } from '../../acceptance/site.ts';
 
 /** One process for all files: pkilint takes seconds to load. */
@@ -37,8 +37,7 @@ const ROLE = {
 test('the responses of each type of key pass OpenSSL and pkilint', async (t) => {
   needPrograms('openssl', 'curl');
   const site = await startSite(t, 'lint');
-  const all = mkdtempSync(join(tmpdir(), 'holdfast-lint-'));
-  t.after(() => rmSync(all, { recursive: true }));
+  const all = scratchFolder(t, 'holdfast-lint-');
   for (const [mount, key] of Object.entries(KEYS)) {
     const cwd = mkdtempSync(join(all, mount));
     const run = (line: string) => spawnSync('sh', ['-c', `${line} 2>&1`], { cwd, encoding: 'utf8' }).stdout;

@@ -1,18 +1,17 @@
 /** The SSH engine with OpenSSH's own programs and PAM, and TOTP with a reader of QR codes and oathtool. */
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { must, needPrograms } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { startSite } from '../../acceptance/site.ts';
 import { startSshd } from './sshd.ts';
 
 needPrograms('ssh', 'sshpass', 'oathtool', 'ZXingReader');
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-sshd-'));
-after(() => rmSync(folder, { recursive: true, force: true }));
+const folder = scratchFolder({ after }, 'holdfast-sshd-');
 const at = (name: string) => join(folder, name);
 const site = await startSite({ after }, 'ssh');
 const write = async (path: string, body: object) => (await site.must('POST', path, body))?.data;

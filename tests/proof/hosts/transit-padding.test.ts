@@ -1,11 +1,11 @@
 /** RSA ciphertexts of each padding pass between the transit engine and `openssl pkeyutl`, in both directions. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { needPrograms } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { startSite } from '../../acceptance/site.ts';
 
 const OPTIONS = {
@@ -16,8 +16,7 @@ const OPTIONS = {
 test('OpenSSL decrypts what transit encrypts, and transit decrypts what OpenSSL encrypts', async (t) => {
   needPrograms('openssl');
   const site = await startSite(t, 'padding');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-padding-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'holdfast-padding-');
   const post = async (path: string, body: object) => (await site.must('POST', `transit/${path}`, body)).data;
   await site.must('POST', 'sys/mounts/transit', { type: 'transit' });
   await post('keys/r', { type: 'rsa-2048', exportable: true });

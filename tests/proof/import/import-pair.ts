@@ -1,6 +1,5 @@
 /** Two in-memory clusters behind loopback ports, and `operator import` from one into the other. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { Json } from '@holdfast/core/model/logical/request';
@@ -11,6 +10,7 @@ import { run } from '../../../cli/src/run.ts';
 import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import type { Cleanup } from '../../acceptance/site.ts';
 
 export type Served = Awaited<ReturnType<typeof serve>>;
@@ -66,13 +66,13 @@ async function serve(t: Cleanup, site: Site) {
   });
   // Closing an idle connection would race with the next request.
   server.keepAliveTimeout = 0;
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   t.after(async () => server.close().closeAllConnections());
   return {
     site,
     /** The paths that imports have requested. */
     asked,
-    address: `http://127.0.0.1:${Object(server.address()).port}`,
+    address: `http://127.0.0.1:${port}`,
     rootToken: site.keys.root,
     async must(
       method: string,

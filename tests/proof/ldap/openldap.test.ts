@@ -148,8 +148,7 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
     ];
     const loan = await a.must('POST', 'ldap/library/pool/check-out', {});
     await a.node.stop('SIGKILL');
-    await b.node.start();
-    await b.unseal();
+    await b.resume();
     await promote(b);
     const renewal = await b.must('POST', 'auth/token/renew-self', {}, { token: login.stdout.trim() });
     assert.deepEqual(renewal.auth.policies, ['default', 'ops', 'team-7']);

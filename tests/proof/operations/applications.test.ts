@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { generateKeyPairSync, sign } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from '../../../tools/layers.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { startSite } from '../../acceptance/site.ts';
 
 type Block = { readonly by: 'operator' | 'application'; readonly script: string };
@@ -49,8 +49,7 @@ function writeClientCertificate(folder: string): void {
 
 test('every login of the page gives the application its secret', async (t) => {
   const site = await startSite(t, 'applications');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-applications-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-applications-');
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   writeFileSync(join(folder, 'issuer.pem'), publicKey.export({ type: 'spki', format: 'pem' }));
   writeFileSync(join(folder, 'password'), 'correct horse');

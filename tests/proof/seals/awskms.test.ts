@@ -8,15 +8,16 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needMoto } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { opensWithSeal } from '../convert/opened.ts';
 import { programOf, startSource } from '../convert/source.ts';
-import { runDuring, scratchFolder, sealedServer } from './sealed-server.ts';
+import { runDuring, sealedServer } from './sealed-server.ts';
 
 const REGION = 'eu-west-1';
 const KEYS = { access_key: 'AKIATEST', secret_key: 'test' };
 
 test('awskms against moto', async (t) => {
-  const folder = scratchFolder(t);
+  const folder = scratchFolder(t, 'holdfast-seal-');
   const port = await freePort();
   const endpoint = `http://127.0.0.1:${port}`;
   runDuring(t, 'python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], {

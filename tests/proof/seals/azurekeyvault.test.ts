@@ -7,12 +7,13 @@ import { listening, withVariables } from '@holdfast/server/outside/testing/proxi
 import { failsAs, openSeal, stanza } from '@holdfast/server/seal/testing/open-seal';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { CLIENT, FEDERATED_TOKEN, IDENTITY_HEADER, KeyVault } from './key-vault.ts';
-import { scratchFolder, sealedServer } from './sealed-server.ts';
+import { sealedServer } from './sealed-server.ts';
 import { jsonApi } from './stand-in.ts';
 
 test('azurekeyvault against a stand-in', async (t) => {
-  const folder = scratchFolder(t);
+  const folder = scratchFolder(t, 'holdfast-seal-');
   const vault = new KeyVault();
   const { caFile, certFile, keyFile } = await writeTlsFiles(folder, { hosts: ['127.0.0.1'] });
   const tls = { cert: readFileSync(certFile), key: readFileSync(keyFile) };

@@ -6,8 +6,9 @@ import { test } from 'node:test';
 import { listening, withVariables } from '@holdfast/server/outside/testing/proxies';
 import { failsAs, openSeal, stanza } from '@holdfast/server/seal/testing/open-seal';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { CloudKms } from './cloud-kms.ts';
-import { scratchFolder, sealedServer } from './sealed-server.ts';
+import { sealedServer } from './sealed-server.ts';
 import { jsonApi } from './stand-in.ts';
 
 const RING = 'projects/p/locations/global/keyRings/ring/cryptoKeys';
@@ -20,7 +21,7 @@ test('gcpckms against a stand-in', async (t) => {
   const host = `127.0.0.1:${await listening(t, http)}`;
   const endpoint = `http://${host}`;
   withVariables(t, { GCE_METADATA_HOST: host });
-  const credentials = join(scratchFolder(t), 'account.json');
+  const credentials = join(scratchFolder(t, 'holdfast-seal-'), 'account.json');
   writeFileSync(credentials, kms.credentials(endpoint));
   const text = (settings: object) =>
     stanza('gcpckms', {

@@ -7,11 +7,12 @@ import { withVariables } from '@holdfast/server/outside/testing/proxies';
 import { failsAs, openSeal, ROOT_KEY, stanza } from '@holdfast/server/seal/testing/open-seal';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { must, needPrograms, needSoftHsm } from '../../../tools/need.ts';
-import { scratchFolder, sealedServer } from './sealed-server.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
+import { sealedServer } from './sealed-server.ts';
 
 test('pkcs11 against SoftHSM', async (t) => {
   const lib = needSoftHsm();
-  const folder = scratchFolder(t);
+  const folder = scratchFolder(t, 'holdfast-seal-');
   const tokens = join(folder, 'tokens');
   mkdirSync(tokens);
   writeFileSync(join(folder, 'conf'), `directories.tokendir = ${tokens}\n`);

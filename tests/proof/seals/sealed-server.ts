@@ -1,8 +1,7 @@
 /** A real server with an auto seal, and other programs that a test of a seal runs. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { runCli } from '../../../tools/cluster/cli.ts';
@@ -25,12 +24,6 @@ export type SealedServer = {
   /** Restarts it, and waits until it has logged why it stays sealed. `operator diagnose` must predict that. */
   staysSealed(reason: RegExp): Promise<void>;
 };
-
-export function scratchFolder(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-seal-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 export function runDuring(
   t: TestContext,

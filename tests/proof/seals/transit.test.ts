@@ -11,7 +11,8 @@ import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import { runDuring, scratchFolder, sealedServer } from './sealed-server.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
+import { runDuring, sealedServer } from './sealed-server.ts';
 
 const POLICY =
   'path "transit/encrypt/*" { capabilities = ["update"] }\npath "transit/decrypt/*" { capabilities = ["update"] }';
@@ -21,7 +22,7 @@ for (const [name, program] of Object.entries({
   Vault: needVault,
 })) {
   test(`transit against ${name}`, async (t) => {
-    const folder = scratchFolder(t);
+    const folder = scratchFolder(t, 'holdfast-seal-');
     const host = `127.0.0.1:${await freePort()}`;
     const [address, caFile] = [`https://${host}`, join(folder, 'vault-ca.pem')];
     writeFileSync(join(folder, 'alone.hcl'), 'disable_clustering = true');
@@ -141,7 +142,7 @@ test('transit shows its client certificate, and rereads its token file', async (
   const server = createTlsServer({ ...own, ca: client.ca, requestCert: true }, ({ headers }, response) =>
     response.end(JSON.stringify({ data: { ciphertext: `vault:${headers['x-vault-token']}:` } })),
   );
-  const file = join(scratchFolder(t), 'token');
+  const file = join(scratchFolder(t, 'holdfast-seal-'), 'token');
   writeFileSync(file, 'first\n');
   const settings = {
     ...{ address: `https://127.0.0.1:${await listening(t, server)}`, mount_path: 't', key_name: 'k' },

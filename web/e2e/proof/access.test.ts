@@ -1,14 +1,12 @@
 /** Auth methods, lockout and identity in a real browser, as an administrator sets them up. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { assertNotInMarkup } from '../absence.ts';
 import { violationsEverywhere } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { settled } from '../pending.ts';
@@ -16,23 +14,16 @@ import { Visitor } from '../visitor.ts';
 
 type Data = Readonly<Record<string, unknown>>;
 
+const plugins = scratchFolder({ after }, 'holdfast-web-plugins-');
+const { server, browser } = await startDevSuite(`plugin_directory = "${plugins}"`);
+
 describe('access', () => {
-  const plugins = mkdtempSync(join(tmpdir(), 'holdfast-web-plugins-'));
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start(`plugin_directory = "${plugins}"`);
-    browser = await openChromium();
     visitor = await Visitor.open(browser, server.address, '/');
     await visitor.page.getByLabel('Stay logged in').check();
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
-    rmSync(plugins, { recursive: true });
   });
 
   const read = async (path: string, method = 'GET'): Promise<Data> =>

@@ -46,8 +46,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await atB.see('Why it failed over');
   await atB.see(/Delivered\s*move-dns/);
 
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await settled(b, a);
   await b.node.stop('SIGKILL');
   witness[Symbol.dispose]();

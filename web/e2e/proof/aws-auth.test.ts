@@ -32,8 +32,7 @@ test('an operator configures the method, denies a role tag and clears a nonce, a
   await once(sts.listen(0, '127.0.0.1'), 'listening');
   t.after(() => void sts.close());
   await using server = await DevServer.start();
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   await server.call('POST', 'sys/auth/aws', { type: 'aws' });
   await server.call('POST', 'auth/aws/role/hosts', {
     auth_type: 'ec2',

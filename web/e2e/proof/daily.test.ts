@@ -1,16 +1,15 @@
 /** Daily work in a real browser: secrets, auth methods, policies, tokens, leases and audit devices. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
-import type { Browser, Locator } from 'playwright';
+import { before, describe, test } from 'node:test';
+import type { Locator } from 'playwright';
 import { Collector } from '../../../server/src/testing/collector.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROWS_PER_PAGE } from '../../src/components/filter.ts';
 import { fromUrl } from '../../src/route-paths.ts';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect, withPath } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
@@ -30,14 +29,12 @@ async function top(part: Locator): Promise<number> {
   return Number((await part.boundingBox())?.y);
 }
 
+const { server, browser } = await startDevSuite();
+
 describe('daily work', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     visitor = await Visitor.open(browser, server.address, '/');
     visitor.page.on('dialog', (dialog) => {
       // The browser's own question before a page with unsaved changes is left.
@@ -46,10 +43,6 @@ describe('daily work', () => {
     });
     await visitor.page.getByLabel('Stay logged in').check();
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   /** Asserts that the page has no accessibility violation on a desktop or a phone, and does not overflow. */

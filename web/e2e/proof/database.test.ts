@@ -14,8 +14,7 @@ import { Visitor } from '../visitor.ts';
 test('a connection, a role and a static role are created in forms, and their credentials log in', async (t) => {
   await using server = await DevServer.start();
   const database = await startPostgresql(t);
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address, '/');
   const { page } = visitor;
   await page.getByLabel('Stay logged in').check();

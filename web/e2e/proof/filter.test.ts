@@ -1,11 +1,9 @@
 /** Finding one name among a thousand, by keyboard alone; and what the overview says of the versions. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { before, describe, test } from 'node:test';
 import { violationsEverywhere } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect, withPath } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
@@ -15,14 +13,12 @@ import { Visitor } from '../visitor.ts';
 
 const SECRETS = 1_000;
 
+const { server, browser } = await startDevSuite();
+
 describe('a filter for long lists', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     const all = Array.from({ length: SECRETS }, (_, at) => `service-${String(at).padStart(4, '0')}`);
     for (let at = 0; at < SECRETS; at += 50) {
       await Promise.all(
@@ -41,10 +37,6 @@ describe('a filter for long lists', () => {
     visitor = await Visitor.open(browser, server.address, '/');
     await visitor.page.getByLabel('Stay logged in').check();
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   const links = (list: string) => visitor.page.getByRole('list', { name: list }).getByRole('link');

@@ -22,8 +22,7 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
   const [source, site] = await Promise.all([startSource(t, 'vault-2.0.1'), startSite(t, 'dublin')]);
   await source.must('POST', 'sys/mounts/nomad', { type: 'nomad' });
   await source.must('POST', 'sys/mounts/kv', { type: 'kv' });
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, site.node.address, '/storage/raft');
   await logIn(visitor, site.rootToken);
 

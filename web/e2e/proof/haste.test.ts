@@ -119,8 +119,7 @@ describe('users in a hurry', () => {
     await a.press('Demote cluster');
     await a.see('No secondary is connected, and no other cluster is known to serve.');
     await a.page.keyboard.press('Escape');
-    await pair.b.node.start();
-    await pair.b.unseal();
+    await pair.b.resume();
     await expect(health).not.toHaveAttribute('title', /^dublin/);
     await until('it streams again', async () => (await pair.a.drStatus()).protection.protected);
   });

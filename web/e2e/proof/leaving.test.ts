@@ -1,23 +1,19 @@
 /** What was typed, and what is shown once, is not lost: by a link, by going back, by closing, by the end of a session. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { before, describe, test } from 'node:test';
 import { assertEmpty, assertNotInMarkup } from '../absence.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect, withPath } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
+const { server, browser } = await startDevSuite();
+
 describe('leaving a page', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     await server.call('PUT', 'sys/policies/acl/writer', {
       policy: 'path "secret/*" { capabilities = ["create", "read", "update", "list"] }',
     });
@@ -30,10 +26,6 @@ describe('leaving a page', () => {
     }
     visitor = await Visitor.open(browser, server.address, '/');
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   const back = (): Promise<unknown> => visitor.page.evaluate('history.back()');

@@ -7,28 +7,25 @@ import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/te
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
-import type { Browser, Route } from 'playwright';
+import type { Route } from 'playwright';
 import { serveOutside } from '../../../tests/acceptance/outside.ts';
 import { startSite } from '../../../tests/acceptance/site.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const UNAUTH = { listing_visibility: 'unauth' };
 
+const { server, browser } = await startDevSuite();
+
 describe('logins', () => {
   const ends: (() => Promise<void>)[] = [];
   const cleanup = { after: (end: () => Promise<void>): void => void ends.push(end) };
-  let server: DevServer;
-  let browser: Browser;
   let issuer: Awaited<ReturnType<typeof testIssuer>>;
   let podToken: string;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     const served = await serveOutside(cleanup, (url) => testIssuer(nodeCrypto(), url, Date.now));
     issuer = served.server;
     const api = await serveOutside(cleanup, (url) => testApiServer(url));
@@ -63,8 +60,6 @@ describe('logins', () => {
     await server.call('POST', 'auth/approle/role/billing', {});
   });
   after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
     for (const end of ends.reverse()) await end();
   });
 

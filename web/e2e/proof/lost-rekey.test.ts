@@ -20,11 +20,9 @@ test('a rekey that no secondary has shows on the overview, and is carried over o
   await operator.see('The last rekey is not confirmed by dublin.');
 
   await a.node.stop('SIGKILL');
-  await b.node.start();
-  await b.unseal();
+  await b.resume();
   await b.must('POST', 'sys/replication/dr/failover', { dr_operation_token: await operationToken(b) });
-  await a.node.start();
-  await a.unseal();
+  await a.resume();
   await until('frankfurt is fenced', async () => (await a.drStatus()).role === 'fenced');
   const follow = () => a.call('POST', 'sys/replication/dr/follow', { primary_token: b.rootToken });
   assert.equal((await follow()).status, 400);

@@ -12,8 +12,7 @@ import { Visitor } from '../visitor.ts';
 
 test('the manual can be read and searched on a sealed server, and from disk', async (t) => {
   const { node } = await startUninitialized(t, 'manual');
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, node.address, '/manual');
   const { page } = visitor;
   await visitor.heading('Holdfast manual');

@@ -1,37 +1,29 @@
 /** Login MFA in a real browser: an administrator sets it up, and users log in with it. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { before, describe, test } from 'node:test';
 import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
+const { server, browser } = await startDevSuite();
+
 describe('login MFA', () => {
-  let server: DevServer;
-  let browser: Browser;
   let admin: Visitor;
   let user: Visitor;
   let annUrl: string;
 
   before(async () => {
-    server = await DevServer.start();
     await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
     const policy = 'path "identity/mfa/method/totp/generate" { capabilities = ["update"] }';
     await server.call('POST', 'sys/policies/acl/enroll', { policy });
     for (const name of ['ann', 'bob', 'cem'])
       await server.call('POST', `auth/userpass/users/${name}`, { password: 'p', token_policies: 'enroll' });
     await server.call('POST', 'auth/userpass/login/ann', { password: 'p' });
-    browser = await openChromium();
     admin = await Visitor.open(browser, server.address, '/');
     user = await Visitor.open(browser, server.address, '/');
     await logIn(admin, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   async function withPassword(name: string): Promise<void> {

@@ -1,14 +1,13 @@
 /** Namespaces in a real browser. Each test goes on from the one before. */
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { serveOutside } from '../../../tests/acceptance/outside.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { assertAbsent, assertLacks } from '../absence.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect, withParameter } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { settled } from '../pending.ts';
@@ -16,11 +15,7 @@ import { Visitor } from '../visitor.ts';
 
 const chrooted = `127.0.0.1:${await freePort()}`;
 const LISTENER = `listener "tcp" {\n address = "${chrooted}"\n tls_disable = true\n chroot_namespace = "kiosk"\n}`;
-const [server, browser] = await Promise.all([DevServer.start(LISTENER), openChromium()]);
-after(async () => {
-  await browser.close();
-  await server[Symbol.asyncDispose]();
-});
+const { server, browser } = await startDevSuite(LISTENER);
 const admin = await Visitor.open(browser, server.address, '/?namespace=shop');
 
 async function switchTo(visitor: Visitor, typed: string): Promise<void> {

@@ -2,16 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
-import type { Browser, Locator } from 'playwright';
+import type { Locator } from 'playwright';
 import { serveOutside } from '../../../tests/acceptance/outside.ts';
 import { FILTER_FROM } from '../../src/components/filter.ts';
 import { assertAbsent, assertLacks } from '../absence.ts';
 import { DESK, PHONE, violationsEverywhere } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { settled } from '../pending.ts';
@@ -25,14 +24,12 @@ const TEAM: Rules = { 'secret/data/team/*': 'create read update', 'secret/metada
 /** The tool pages. They are the same for every user, so only one test opens them. */
 const TOOLS = /^\/(?:tools|console|cubbyhole)/;
 
-let server: DevServer;
-let browser: Browser;
+const { server, browser } = await startDevSuite();
 let visitor: Visitor;
 
 const write = (path: string, body: object = {}) => server.call('POST', path, body);
 
 before(async () => {
-  [server, browser] = await Promise.all([DevServer.start(), openChromium()]);
   for (const type of ['kv', 'database', 'pki', 'ssh', 'aws', 'ldap', 'transit', 'totp'])
     await write(`sys/mounts/${type}`, { type });
   await write('sys/auth/approle', { type: 'approle' });
@@ -51,11 +48,6 @@ before(async () => {
   for (const name of ['shop-eu', 'bank']) await write(`pki/roles/${name}`);
   await write('transit/keys/orders');
   visitor = await Visitor.open(browser, server.address);
-});
-
-after(async () => {
-  await browser.close();
-  await server[Symbol.asyncDispose]();
 });
 
 async function writePolicy(name: string, rules: Rules, namespace = ''): Promise<void> {

@@ -1,26 +1,23 @@
 /** The OIDC provider in a real browser: an operator sets it up, and a user logs in to an application. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { assertNotInMarkup } from '../absence.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect, withParameter } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const PROVIDER = 'identity/oidc/provider/default';
 
+const { server, browser } = await startDevSuite();
+
 describe('the OIDC provider', () => {
   const application = createServer((_request, response) => response.end('the application'));
-  let server: DevServer;
-  let browser: Browser;
   let user: Visitor;
   let callback = '';
   let client: AnyJson;
@@ -28,21 +25,15 @@ describe('the OIDC provider', () => {
   const read = async (path: string): Promise<AnyJson> => (await server.call('GET', path))['data'];
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
-    await once(application.listen(0, '127.0.0.1'), 'listening');
-    callback = `http://127.0.0.1:${(application.address() as AddressInfo).port}/callback`;
+    const port = await listenLocally(application);
+    callback = `http://127.0.0.1:${port}/callback`;
     await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
     await server.call('POST', 'auth/userpass/users/ann', { password: 'x' });
     const login: AnyJson = await server.call('POST', 'auth/userpass/login/ann', { password: 'x' });
     await server.call('POST', 'identity/group', { name: 'staff', member_entity_ids: login.auth.entity_id });
     user = await Visitor.open(browser, server.address);
   });
-  after(async () => {
-    await browser?.close();
-    application.close();
-    await server?.[Symbol.asyncDispose]();
-  });
+  after(() => void application.close());
 
   function authorize(more: Readonly<Record<string, string>> = {}): Promise<unknown> {
     const usual = { client_id: client.client_id, redirect_uri: callback, response_type: 'code' };

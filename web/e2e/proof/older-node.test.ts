@@ -16,8 +16,7 @@ test('the pages promise nothing that an active node of 0.5.0 does not do', async
   });
   await site.cli(['operator', 'dr', 'backup', 'run']);
   const before = new Date().toISOString();
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   await site.must('POST', 'secret/data/db', { data: { password: 'later' } });
   const visitor = await Visitor.open(browser, site.node.address, '/');
   await logIn(visitor, site.rootToken);

@@ -1,17 +1,13 @@
 /** The engines for SSH and TOTP in a real browser. */
 import assert from 'node:assert/strict';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
-const server = await DevServer.start();
-after(() => server[Symbol.asyncDispose]());
-const browser = await openChromium();
-after(() => browser.close());
+const { server, browser } = await startDevSuite();
 const visitor = await Visitor.open(browser, server.address, '/');
 await visitor.page.getByLabel('Stay logged in').check();
 await logIn(visitor, server.rootToken);

@@ -8,10 +8,9 @@ import { DevServer } from '../dev-server.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
-test('an operator creates a root, an intermediate and a role, then issues, revokes and tidies', async (t) => {
+test('an operator creates a root, an intermediate and a role, then issues, revokes and tidies', async () => {
   await using server = await DevServer.start();
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address, '/');
   await logIn(visitor, server.rootToken);
   const order = async (title: string, fields: Readonly<Record<string, string>> = {}) => {

@@ -1,11 +1,9 @@
 /** A policy is read, edited and asked what it allows, by keyboard and under the content security policy. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { before, describe, test } from 'node:test';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
@@ -18,21 +16,15 @@ path "secret/data/{{identity.entity.name}}/*" { capabilities = ["read"] }
 `;
 const DENIAL = 'path "secret/data/team/+/root" { capabilities = ["deny"] }';
 
+const { server, browser } = await startDevSuite();
+
 describe('the policy editor', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     await server.call('PUT', 'sys/policies/acl/team', { policy: TEAM });
     visitor = await Visitor.open(browser, server.address, '/policies/show/team');
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   const editor = () => visitor.page.getByRole('textbox', { name: 'Policy', exact: true });

@@ -7,10 +7,9 @@ import { DevServer } from '../dev-server.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
-test('quotas are created, changed and deleted', async (t) => {
+test('quotas are created, changed and deleted', async () => {
   await using server = await DevServer.start();
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address, '/');
   await logIn(visitor, server.rootToken);
   await visitor.follow('Quotas');

@@ -16,8 +16,7 @@ test('nodes join, the page shows what can fail, and a dead node is removed', asy
   await initialize([first]);
   await raft.active();
   await first.must('POST', 'sys/storage/raft/autopilot/configuration', { last_contact_threshold: '3s' });
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
 
   for (const site of others) {
     const joining = await Visitor.open(browser, site.node.address);

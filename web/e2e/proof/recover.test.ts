@@ -25,8 +25,7 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
     site.must('POST', `auth/userpass/users/${name}`, { password: 'password', token_ttl });
   for (const name of ['deleted', 'changed']) await user(name, 60);
   const before = new Date().toISOString();
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   await site.must('DELETE', 'sys/mounts/payments');
   await site.must('DELETE', 'team/kv/metadata/db');
   await put('secret/data/db', 'later');

@@ -33,11 +33,9 @@ describe('stranded writes', () => {
     await a.must('POST', 'secret/data/only/number', number);
     await a.must('DELETE', 'secret/metadata/on/both');
     await a.node.stop('SIGKILL');
-    await b.node.start();
-    await b.unseal();
+    await b.resume();
     await promote(b);
-    await a.node.start();
-    await a.unseal();
+    await a.resume();
     await until('the old primary is fenced', async () => (await a.drStatus()).role === 'fenced');
     await rejoin(a, b, 'again');
     token = await operationToken(a);
@@ -148,11 +146,9 @@ describe('stranded writes', () => {
     await a.node.stop('SIGKILL');
     await put(b, 'only/there', VALUE);
     await b.node.stop('SIGKILL');
-    await a.node.start();
-    await a.unseal();
+    await a.resume();
     await promote(a);
-    await b.node.start();
-    await b.unseal();
+    await b.resume();
     await until('it is fenced', async () => (await b.drStatus()).role === 'fenced');
     await rejoin(b, a, 'and-again');
     const body = { dr_operation_token: await operationToken(b) };

@@ -1,10 +1,9 @@
 /** A role opens as a summary, is edited by keyboard, and its policies are chosen from those that exist. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import type { Browser, Locator } from 'playwright';
+import { before, describe, test } from 'node:test';
+import type { Locator } from 'playwright';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { settled } from '../pending.ts';
@@ -13,24 +12,18 @@ import { Visitor } from '../visitor.ts';
 const ROLE = 'auth/approle/role/shop';
 const PLACE = '/auth/mount/approle/role/edit/shop';
 
+const { server, browser } = await startDevSuite();
+
 describe('summaries and pickers', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     const policy = `path "${ROLE}" { capabilities = ["read", "update"] }`;
     await server.call('PUT', 'sys/policies/acl/shop', { policy });
     await server.call('POST', 'sys/auth/approle', { type: 'approle' });
     await server.call('POST', ROLE, { token_ttl: '90m', token_policies: 'gone' });
     visitor = await Visitor.open(browser, server.address, '/');
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   const settings = (): Locator => visitor.page.getByRole('region', { name: 'Settings' });

@@ -21,8 +21,7 @@ const TABS_MAX = 80;
 test('the tasks for applications', async (t) => {
   await using server = await DevServer.start();
   await server.call('DELETE', 'sys/mounts/secret');
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address, '/');
   const { page } = visitor;
   await page.getByLabel('Stay logged in').check();

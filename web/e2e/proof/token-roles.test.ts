@@ -1,28 +1,20 @@
 /** Token roles in a real browser, and what a page does when it is arrived at. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { before, describe, test } from 'node:test';
 import { violations } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
+const { server, browser } = await startDevSuite();
+
 describe('token roles', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     visitor = await Visitor.open(browser, server.address, '/');
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   async function role(name: string): Promise<Readonly<Record<string, unknown>>> {

@@ -9,10 +9,9 @@ import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
-test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates the key and seals', async (t) => {
+test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates the key and seals', async () => {
   await using server = await DevServer.start();
-  const browser = await openChromium();
-  t.after(() => browser.close());
+  await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address);
   const { page } = visitor;
   await logIn(visitor, server.rootToken);

@@ -1,31 +1,23 @@
 /** Keys of a transit engine in a real browser: created, used, rotated and deleted. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { after, before, describe, test } from 'node:test';
-import type { Browser } from 'playwright';
+import { before, describe, test } from 'node:test';
 import { assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
-import { openChromium } from '../chromium.ts';
-import { DevServer } from '../dev-server.ts';
+import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
+const { server, browser } = await startDevSuite();
+
 describe('transit', () => {
-  let server: DevServer;
-  let browser: Browser;
   let visitor: Visitor;
 
   before(async () => {
-    server = await DevServer.start();
-    browser = await openChromium();
     visitor = await Visitor.open(browser, server.address, '/');
     await visitor.page.getByLabel('Stay logged in').check();
     await logIn(visitor, server.rootToken);
-  });
-  after(async () => {
-    await browser?.close();
-    await server?.[Symbol.asyncDispose]();
   });
 
   /** Reveals the result with that label, and returns its text once it matches `expected`. */

@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test';
 import { run } from '../../run.ts';
 import { type FakeAnswer, type FakeServer, fakeServer } from '../../testing/fake-server.ts';
 import { pretendedHost } from '../../testing/pretended-host.ts';
+import { NO_TLS } from '../../testing/self-signed.ts';
 import { addressLabel, parseAddress, parseAddresses } from '../address.ts';
 import { Client } from '../client.ts';
 import { tlsFiles } from '../tls-files.ts';
@@ -16,15 +17,6 @@ const HEALTH = 'GET /v1/sys/health';
 const STATUS = 'GET /v1/sys/replication/dr/status';
 const WRITE = 'PUT /v1/x';
 const READ = 'GET /v1/x';
-const NO_TLS = {
-  caCert: '',
-  caCertBytes: '',
-  caPath: '',
-  clientCert: '',
-  clientKey: '',
-  serverName: '',
-  skipVerify: false,
-};
 
 /** `dr: null` is a listener without the replication status. */
 type Role = {

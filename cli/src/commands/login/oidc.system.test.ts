@@ -1,8 +1,8 @@
 /** Tests the browser login, with a scripted server and a browser that follows redirects. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { listenLocally } from '../../../../tools/cluster/ports.ts';
 import { run } from '../../run.ts';
 import { type FakeServer, fakeServer } from '../../testing/fake-server.ts';
 import { pretendedHost } from '../../testing/pretended-host.ts';
@@ -116,8 +116,7 @@ test('without a browser the address is printed, and abort_on_error gives up', as
 test('a port that is taken is named', async () => {
   await using server = await fakeServer();
   const taken = createServer();
-  await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
-  const { port } = taken.address() as AddressInfo;
+  const port = await listenLocally(taken);
   const { code, err } = await login(server, [], undefined, port);
   taken.close();
   assert.equal(code, 2);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { closeSync, mkdirSync, mkdtempSync, readSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { closeSync, mkdirSync, readSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Unreachable } from '@holdfast/core/model/audit/device';
 import koffi from 'koffi';
 import { until } from '../../../../tools/cluster/node.ts';
+import { scratchFolder } from '../../../../tools/scratch-folder.ts';
 import { Collector } from '../../testing/collector.ts';
 import { auditDevices } from '../open-device.ts';
 import { LINGER_MS } from './stream.ts';
@@ -20,12 +20,6 @@ async function open(t: TestContext, type: string, options: Record<string, string
   const device = await auditDevices(RULES)(type, options);
   t.after(() => device.close());
   return device;
-}
-
-function folder(t: TestContext): string {
-  const path = mkdtempSync(join(tmpdir(), 'audit-'));
-  t.after(() => rmSync(path, { recursive: true, force: true }));
-  return path;
 }
 
 /** A Unix datagram socket at `path`, as a syslog agent has one. */
@@ -57,7 +51,7 @@ function datagramAgent(path: string) {
 
 test('lines arrive in order over TCP and over a Unix socket', async (t) => {
   const lines = Array.from({ length: 200 }, (_, n) => `{"n":${n},"text":"ü"}`);
-  for (const path of [undefined, join(folder(t), 'collector')]) {
+  for (const path of [undefined, join(scratchFolder(t, 'audit-'), 'collector')]) {
     const collector = await Collector.start(t, path);
     const device = await open(t, 'socket', {
       address: collector.address,
@@ -109,7 +103,7 @@ test('a collector that stops reading fails the lines, and later gets all that we
 });
 
 test('SIGHUP during a stall does not cut the entry that has timed out', async (t) => {
-  const collector = await Collector.start(t, join(folder(t), 'collector'));
+  const collector = await Collector.start(t, join(scratchFolder(t, 'audit-'), 'collector'));
   collector.pause();
   const options = { address: collector.address, socket_type: 'unix', write_timeout: '200ms' };
   const device = await open(t, 'socket', options);
@@ -136,7 +130,7 @@ test('over UDP each line is a datagram, and one that is too long fails alone', a
 });
 
 test('syslog messages have priority, time and tag, and reach an agent that was restarted', async (t) => {
-  const path = join(folder(t), 'log');
+  const path = join(scratchFolder(t, 'audit-'), 'log');
   let agent = datagramAgent(path);
   t.after(() => agent.close());
   const device = await openSyslogDevice({}, RULES, [`${path}-absent`, path]);
@@ -153,7 +147,7 @@ test('syslog messages have priority, time and tag, and reach an agent that was r
 });
 
 test('a syslog agent with a full queue fails the lines until it reads again', async (t) => {
-  const path = join(folder(t), 'log');
+  const path = join(scratchFolder(t, 'audit-'), 'log');
   const agent = datagramAgent(path);
   t.after(() => agent.close());
   const device = await open(t, 'syslog', { address: path, write_timeout: '20ms' });
@@ -165,14 +159,14 @@ test('a syslog agent with a full queue fails the lines until it reads again', as
 });
 
 test('a syslog agent may listen on a stream socket', async (t) => {
-  const collector = await Collector.start(t, join(folder(t), 'log'));
+  const collector = await Collector.start(t, join(scratchFolder(t, 'audit-'), 'log'));
   await (await open(t, 'syslog', { address: collector.address })).write('line');
   await until('a line has arrived', () => collector.lines.length > 0);
   assert.match(collector.lines.join(), /^<38>.*: line$/);
 });
 
 test('wrong options are refused with the remedy', async (t) => {
-  const absent = join(folder(t), 'absent');
+  const absent = join(scratchFolder(t, 'audit-'), 'absent');
   const cases: readonly [string, Record<string, string>, RegExp][] = [
     ['socket', {}, /^address is required$/],
     ['socket', { address: 'tcp://127.0.0.1:1' }, /HOST:PORT without a scheme/],
@@ -194,7 +188,7 @@ test('wrong options are refused with the remedy', async (t) => {
 });
 
 test("sockets in the server's own directories are out of bounds, also through a link", async (t) => {
-  const data = join(folder(t), 'data');
+  const data = join(scratchFolder(t, 'audit-'), 'data');
   mkdirSync(data);
   const collector = await Collector.start(t, join(data, 'member'));
   symlinkSync(collector.address, `${data}-alias`);

@@ -1,8 +1,8 @@
 /** The description that docs/deploy.md shows, and smaller ones to vary. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { scratchFolder } from '../../../../tools/scratch-folder.ts';
 import { applyChanges } from '../apply.ts';
 import { type Options, type Plan, planFiles } from '../plan.ts';
 import { readDescription } from '../read-description.ts';
@@ -37,8 +37,7 @@ export function examplesIn(page: string): readonly string[] {
 }
 
 export function workspace(t: TestContext) {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-deploy-'));
-  t.after(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-deploy-');
   const path = (name: string) => join(folder, name);
   const write = (name: string, content: string | Uint8Array) => {
     mkdirSync(dirname(path(name)), { recursive: true, mode: 0o700 });

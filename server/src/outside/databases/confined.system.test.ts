@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import type { DatabaseKind } from '@holdfast/core/base/databases';
+import { scratchFolder } from '../../../../tools/scratch-folder.ts';
 import { linkOperations } from './links.ts';
 
 test("a confined target reaches no Unix socket and reads no file of the server's", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-confined-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'holdfast-confined-');
   const tls = { isRequired: false, ca: '', certificate: '', key: '', serverName: '', skipsVerify: false };
   const login = { username: 'u', password: 'p', overridesUrl: false, tls, lifetimeMs: 0 };
   const cases: readonly [DatabaseKind, string, RegExp][] = [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import type { DatabaseTarget } from '@holdfast/core/base/databases';
+import { listenLocally } from '../../../../tools/cluster/ports.ts';
 import { createDatabases } from './lanes.ts';
 
 test('requests that wait for a silent database fail with one attempt to connect', async (t) => {
@@ -12,10 +12,10 @@ test('requests that wait for a silent database fail with one attempt to connect'
     silent.close();
     for (const socket of held) socket.destroy();
   });
-  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(silent);
   const target: DatabaseTarget = {
     kind: 'postgresql',
-    url: `postgresql://u:p@127.0.0.1:${(silent.address() as AddressInfo).port}/d?sslmode=disable&connect_timeout=1`,
+    url: `postgresql://u:p@127.0.0.1:${port}/d?sslmode=disable&connect_timeout=1`,
     ...{ username: '', password: '', overridesUrl: false, lifetimeMs: 0 },
     tls: { isRequired: false, ca: '', certificate: '', key: '', serverName: '', skipsVerify: false },
   };

@@ -2,9 +2,10 @@
 import { once } from 'node:events';
 import { createServer, request as forward, type IncomingMessage, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
-import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from 'node:net';
+import { connect, createServer as createTcpServer, type Socket } from 'node:net';
 import { type Duplex, pipeline } from 'node:stream';
 import type { TestContext } from 'node:test';
+import { listenLocally } from '../../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
 
 export type TestProxy = {
@@ -36,12 +37,12 @@ export async function listening(
 ): Promise<number> {
   const sockets: Socket[] = [];
   server.on('connection', (socket: Socket) => sockets.push(socket.on('error', () => undefined)));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(server);
   t.after(() => {
     server.close();
     for (const socket of sockets) socket.destroy();
   });
-  return (server.address() as AddressInfo).port;
+  return port;
 }
 
 /** Sets variables of this process for one test. */

@@ -1,10 +1,9 @@
 /** The providers of the clouds against stand-ins from their API references. The EC2 API is also tested against moto. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
+import { listenLocally } from '../../../../tools/cluster/ports.ts';
 import { ec2Host } from './aws.ts';
 import { discover } from './discover.ts';
 
@@ -81,8 +80,8 @@ const server = createServer(async (request, response) => {
 let environment: Readonly<Record<string, string>>;
 
 before(async () => {
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const port = await listenLocally(server);
+  const host = `127.0.0.1:${port}`;
   const origin = `http://${host}`;
   environment = {
     ...{

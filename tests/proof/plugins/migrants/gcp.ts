@@ -1,13 +1,13 @@
 /** The GCP login, external in Vault too. Its registered environment points Google's SDK at a mock. */
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { insist, Site } from '../../../../tools/cluster/site.ts';
 import { must, needPlugin } from '../../../../tools/need.ts';
+import { scratchFolder } from '../../../../tools/scratch-folder.ts';
 import type { Cleanup } from '../../../acceptance/site.ts';
 import type { SetUp } from '../migrant.ts';
 import { migratingLogin } from './login.ts';
@@ -43,8 +43,7 @@ export const gcp: SetUp = async (t, vault, directory) => {
 /** The metadata server, the public keys and the IAM API, with one service account. */
 async function startGoogle(t: Cleanup) {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-google-'));
-  t.after(async () => rmSync(folder, { recursive: true, force: true }));
+  const folder = scratchFolder(t, 'holdfast-google-');
   const keyFile = join(folder, 'key.pem');
   writeFileSync(keyFile, privateKey.export({ type: 'pkcs8', format: 'pem' }));
   const answers = Object.entries({

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { scratchFolder } from '../../../../../tools/scratch-folder.ts';
 import { run } from '../../../run.ts';
 import { fakeServer } from '../../../testing/fake-server.ts';
 import { pretendedHost } from '../../../testing/pretended-host.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-dr-token-'));
-after(() => rmSync(folder, { recursive: true }));
+const folder = scratchFolder({ after }, 'holdfast-dr-token-');
 const record = join(folder, 'drill.json');
 writeFileSync(record, '{"record":{},"signature":""}');
 

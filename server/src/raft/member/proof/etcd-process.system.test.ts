@@ -1,24 +1,18 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
+import { scratchFolder } from '../../../../../tools/scratch-folder.ts';
 import { systemEnv } from '../../../testing/system-env.ts';
 import { dataFolder } from '../directory.ts';
 import { etcdFlags } from '../etcd-flags.ts';
 import { EtcdRunner, endLeftover } from '../etcd-process.ts';
 import { createSocketFolder } from '../sockets.ts';
 
-function temporary(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-etcd-process-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  return folder;
-}
-
 test('when its pipe closes, as at the death of the server, the guard kills the child', async (t) => {
-  const folder = temporary(t);
+  const folder = scratchFolder(t, 'holdfast-etcd-process-');
   const sockets = await createSocketFolder(folder);
   const runner = new EtcdRunner(systemEnv(), folder, sockets);
   const { exited } = runner.start('/bin/sleep', ['60']);
@@ -28,7 +22,10 @@ test('when its pipe closes, as at the death of the server, the guard kills the c
 });
 
 test('a leftover etcd is killed, unless its server runs or its process ID was reused', async (t) => {
-  const [folder, other] = [temporary(t), temporary(t)];
+  const [folder, other] = [
+    scratchFolder(t, 'holdfast-etcd-process-'),
+    scratchFolder(t, 'holdfast-etcd-process-'),
+  ];
   const child = spawn('/bin/sh', ['-c', 'echo; read line', `--data-dir=${dataFolder(folder)}`]);
   t.after(() => child.kill());
   const exited = once(child, 'exit');

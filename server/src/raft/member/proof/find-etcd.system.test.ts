@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { scratchFolder } from '../../../../../tools/scratch-folder.ts';
 import { findEtcd, installCommand } from '../find-etcd.ts';
 
 test('etcd is found on the PATH, and a missing or unfit one is named', async (t) => {
-  const PATH = mkdtempSync(join(tmpdir(), 'holdfast-path-'));
-  t.after(() => rmSync(PATH, { recursive: true }));
+  const PATH = scratchFolder(t, 'holdfast-path-');
   const path = join(PATH, 'etcd');
   const answers = (text: string) => writeFileSync(path, `#!/bin/sh\necho '${text}'\n`, { mode: 0o700 });
   await assert.rejects(findEtcd({ PATH }), /needs etcd 3.4 or later, but no etcd was found. Install/);

@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { scratchFolder } from '../../../../../tools/scratch-folder.ts';
 import { commitLog, logEnd } from '../wal.ts';
 
 /** A log with two entries. That etcd reads such records is tested in member.system.test.ts. */
 async function twoEntries(t: TestContext): Promise<{ data: string; file: string }> {
-  const data = mkdtempSync(join(tmpdir(), 'holdfast-wal-'));
-  t.after(() => rmSync(data, { recursive: true }));
+  const data = scratchFolder(t, 'holdfast-wal-');
   const file = join(data, 'member/wal/0-0.wal');
   mkdirSync(join(data, 'member/wal'), { recursive: true });
   writeFileSync(file, Buffer.alloc(1024));

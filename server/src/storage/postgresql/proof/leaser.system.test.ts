@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { type AddressInfo, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { after, before, test } from 'node:test';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { until } from '../../../../../tools/cluster/node.ts';
+import { listenLocally } from '../../../../../tools/cluster/ports.ts';
 import { systemClock } from '../../../process/system-env.ts';
 import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
 import { type PostgresqlLeaser, postgresqlLeaser } from '../leaser.ts';
@@ -163,8 +164,7 @@ test('abandoned attempts leave no sessions behind while a synchronous replica is
 
 test('an unresponsive database blocks a node for less than the connect timeout', async () => {
   const silent = createServer();
-  await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
-  const { port } = silent.address() as AddressInfo;
+  const port = await listenLocally(silent);
   const cutOff = postgresqlLeaser(databaseConfig(server.url('?connect_timeout=3', port)), { clock });
   await assert.rejects(cutOff.holder(), /cannot reach the database at 127\.0\.0\.1:\d+ within 2000 ms/);
   silent.close();

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { scratchFolder } from '../../../../../../tools/scratch-folder.ts';
 import { run } from '../../../../run.ts';
 import { fakeServer } from '../../../../testing/fake-server.ts';
 import { pretendedHost } from '../../../../testing/pretended-host.ts';
 
 test('a completed restore reports what became of the data, and a refused one only the reason', async (t) => {
   await using server = await fakeServer();
-  const folder = mkdtempSync(join(tmpdir(), 'restore-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const folder = scratchFolder(t, 'restore-');
   const file = join(folder, 'old.snap');
   writeFileSync(file, 'x');
   const restore = async (status: number, body: string, ...flags: string[]) => {
