@@ -49,7 +49,7 @@ function counting(tx: ReadTx, count: { entries: number; bytes: number }, seen: W
 }
 
 test('the entries and bytes that a request reads do not grow with the mounts', async () => {
-  for (const mounts of [10, 2000, 4000, 10_000]) {
+  for (const mounts of [10, 100, 2000, 10_000]) {
     const { barrier, env, asRoot, mount } = await nodeWith(mounts);
     await asRoot('update', 'm7/x', { body: { a: 1 } });
     await asRoot('read', 'm7/x');
@@ -67,8 +67,8 @@ test('the entries and bytes that a request reads do not grow with the mounts', a
     };
     const cold = await lookUp();
     assert.deepEqual(await lookUp(), { entries: 0, bytes: 0 }, `${mounts} mounts`);
-    assert.equal(cold.entries, mounts <= 2000 ? 1 : 2);
-    if (mounts <= 2000) continue;
+    assert.equal(cold.entries, mounts <= 100 ? 1 : 2);
+    if (mounts <= 100) continue;
     assert.ok(cold.bytes < 20_000, `${cold.bytes} bytes at ${mounts} mounts`);
     let written = 0;
     barrier.ledger.onChange((keys) => {
