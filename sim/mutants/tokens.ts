@@ -42,8 +42,8 @@ export const TOKEN_MUTANTS: readonly Mutant[] = [
   {
     name: 'orphans-die',
     file: 'model/tokens/revoke.ts',
-    find: "await revokeOne(tx, entry, 'orphan', REVOCATION_INLINE_ROWS_MAX);",
-    replace: "await revokeOne(tx, entry, 'die', REVOCATION_INLINE_ROWS_MAX);",
+    find: "await revokeOne(tx, entry, { children: 'orphan', creators }, REVOCATION_INLINE_ROWS_MAX);",
+    replace: "await revokeOne(tx, entry, { children: 'die', creators }, REVOCATION_INLINE_ROWS_MAX);",
     breaks: 'revoke-orphan also revokes the children',
     profile: 'tenants',
   },
