@@ -31,7 +31,7 @@ export function replicationProblems(primary: Site, { sites, lost }: Survey): rea
 /** Whether a site still belongs to the replication set. A cluster stays in the list of peers after it was revoked or retired. */
 export function isMember(site: Site, primary: Site | undefined): boolean {
   if (site.isAsked || primary === undefined) return true;
-  if (site.state === 'left') return false;
+  if (site.state === 'left') return linksTo(site, primary).length > 0;
   const { protection } = primary.status ?? {};
   // A secondary of the current epoch was revoked if the primary reports no disconnected secondary. No step may send a token
   // there.
@@ -70,6 +70,7 @@ function peerProblem(site: Site, primary: Site): Finding | undefined {
   }
   if (site.state === 'replaced' || site.state === 'out-of-service' || site.status?.role === 'idle')
     return rejoinProblem(site, primary);
+  if (site.state === 'left') return leftProblem(site, primary);
   if (site.state === 'standby') return site.status?.source ? undefined : linkProblem(site, primary);
   if (responds(site)) return undefined;
   const isAutomatic = tookOverAutomatically(primary);
@@ -84,6 +85,17 @@ function peerProblem(site: Site, primary: Site): Finding | undefined {
   const time = utcOf(primary.status?.last_promotion?.time ?? '');
   const text = `${names.primary} took over ${isAutomatic ? 'automatically ' : ''}at ${time}, and ${names.peer} is not back.`;
   return { code: isAutomatic ? 'auto-failover' : 'old-primary-away', site: primary, names, text };
+}
+
+/** A secondary has disabled its replication, and the primary still counts on it. */
+function leftProblem(site: Site, primary: Site): Finding {
+  const names = namesOf(site, primary);
+  return {
+    code: primary.status?.protection?.protected ? 'link-down' : 'unprotected',
+    site: primary,
+    text: `${names.peer} has left this replication set, and accepts writes of its own.`,
+    next: `Keep clients away from ${names.peer}. Revoke it on ${names.primary}, and add it again if it is to be a DR secondary.`,
+  };
 }
 
 function tookOverAutomatically({ status, epoch }: Site): boolean {

@@ -195,6 +195,14 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
     'critical primary-down',
     /^Do not fail over/,
   ],
+  'secondary left the replication set': [
+    of(
+      a({ ...ALONE, secondaries: [{ cluster_name: 'b', connection_status: 'disconnected' }] }),
+      site('b', 'left'),
+    ),
+    'warning link-down',
+    /^Keep clients away from b\./,
+  ],
   'primary left the replication set': [
     of(site('a', 'left'), b(CUT)),
     'critical primary-down',
