@@ -247,7 +247,7 @@ export async function failOver(
   stage.record(
     'writes lost (RPO)',
     `0 of ${SECRETS}`,
-    'replication is asynchronous; cluster B had caught up',
+    'each write had waited for cluster B (semi-synchronous)',
   );
   await writeSecrets(b, appToken, 'after');
 }

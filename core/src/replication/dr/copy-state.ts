@@ -42,7 +42,7 @@ const PAGE_KEYS_MAX = 1000;
 const REMEDY = 'If the original has stopped for good, run "holdfast operator dr replace-original"';
 
 export const COPY_TEXT = {
-  cluster: `This cluster is a copy of another one. It rotates and revokes nothing of the original's, takes none of its secondaries, and runs none of its backups and no hooks. ${REMEDY}.`,
+  cluster: `This cluster is a copy of another one. It rotates and revokes nothing of the original's, and takes none of its secondaries. Unless it became one by leaving its replication set, it runs no inherited backups and no hooks. ${REMEDY}.`,
   left: `This cluster is now a copy of its former primary: it rotates and revokes nothing that the two share. ${REMEDY}.`,
   mounts: `This cluster has imported mounts, whose accounts it does not rotate or change. ${REMEDY}.`,
   refuses: (what: string) => `this is a copy of another cluster, so it does not ${what}. ${REMEDY}`,

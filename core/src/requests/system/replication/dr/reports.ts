@@ -24,7 +24,11 @@ export const replicationDrReportRoute = systemRoute(sysReplicationDrReport, {
     const run = own.find((one) => ['latest', String(one.id), idOfRun(one)].includes(fields.id));
     const signed = await core.replication.reports.find(run === undefined ? fields.id : idOfRun(run));
     if (run !== undefined) return { data: { ...run, report_id: idOfRun(run), ...(hasToken && signed) } };
-    if (signed === undefined) throw new Refusal(404, 'this cluster keeps no such report');
+    if (signed === undefined)
+      throw new Refusal(
+        404,
+        'this cluster keeps no such report: "holdfast operator dr report -list" shows all',
+      );
     return { data: viewOf(signed, hasToken) };
   },
 });

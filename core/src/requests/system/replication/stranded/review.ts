@@ -206,7 +206,12 @@ function describe({ kind, name, path, source }: Finding): string {
 function report({ env, replication }: Core, set: StrandedSet, { applied, failed, logins }: Narrowed): void {
   const log = env.log.named('replication');
   for (const { kind, path } of applied)
-    log.write('info', 'applied a lost restriction', { set: set.id, kind, path });
+    log.write('info', 'applied a lost revocation or restriction', { set: set.id, kind, path });
+  if (logins > 0)
+    log.write('info', 'revoked the tokens that revived credentials had obtained', {
+      set: set.id,
+      count: logins,
+    });
   for (const { kind, path, reason } of failed)
     log.write('warn', 'could not apply a lost restriction', { set: set.id, kind, path, error: reason });
   if (applied.length + logins === 0) return;
