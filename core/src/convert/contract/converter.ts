@@ -129,6 +129,13 @@ export type Item = Reporter & {
   write(path: string, body: Json, offline?: (question: unknown) => unknown): Promise<Json>;
 };
 
+/** A string is followed by the item's name, which is '' for a single entry. */
+export type ItemPath = string | ((name: string) => string);
+
+export function pathOfItem(path: ItemPath, name: string): string {
+  return typeof path === 'string' ? path + name : path(name);
+}
+
 /**
  * A group of source entries that one function converts. `entries` is a key, or with a trailing slash all keys below a folder; ''
  * is the whole mount. An entry belongs to the sections with the longest match. One that belongs to none stops the restore.
@@ -137,7 +144,7 @@ export type Section =
   | {
       readonly entries: string;
       /** The API path of an item, which makes it one part. Without it, `convert` calls `part` itself. */
-      readonly path?: (name: string) => string;
+      readonly path?: ItemPath;
       readonly convert: (item: Item) => Promise<void>;
       /** A note for when `path` is excluded: what no longer restricts the items that are converted. */
       readonly ifExcluded?: string;

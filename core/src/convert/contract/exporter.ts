@@ -17,7 +17,7 @@ import type { MountEntry } from '../../model/mounts/mount.ts';
 import type { CoreConfig } from '../../requests/kernel/core.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { SourceStorage } from '../source/storage.ts';
-import type { Product } from './converter.ts';
+import type { ItemPath, Product } from './converter.ts';
 
 export type ExportedMount = {
   readonly entry: MountEntry;
@@ -136,7 +136,7 @@ export type ExportSection =
   | {
       readonly keys: string;
       /** The API path of an item, which makes it one part. Without it, `export` calls `part` itself. It holds no credential. */
-      readonly path?: (name: string) => string;
+      readonly path?: ItemPath;
       readonly export: (item: ExportItem) => Promise<void>;
       /**
        * What must be left out with an item or part that fails, so that its absence grants nothing: nothing else, its whole mount,

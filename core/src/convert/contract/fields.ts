@@ -93,6 +93,15 @@ export function sameNames<Name extends string>(...names: readonly Name[]): Recor
   return Object.fromEntries(names.map((name) => [name, name])) as Record<string, string>;
 }
 
+/** The decisions for fields that are omitted for the same reason. */
+export function omitted<Name extends string>(
+  reason: string,
+  ...names: readonly Name[]
+): Record<Name, Decision<unknown>> {
+  const entries = names.map((name) => [name, { omitted: reason }]);
+  return Object.fromEntries(entries);
+}
+
 /** Applies the decisions to a document. A function is called for an absent field too. */
 export function fieldsOf<T extends object>(document: T, decisions: NoInfer<Decisions<T>>): Json {
   const values = document as Json;

@@ -12,7 +12,7 @@ export function entrySection(
 ): ExportSection {
   return {
     keys,
-    path: (name) => path + name,
+    path,
     ifLeftOut,
     async export(item) {
       item.put(target + item.name, await fields(item));

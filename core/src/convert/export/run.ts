@@ -16,6 +16,7 @@ import type { Core } from '../../requests/kernel/core.ts';
 import { keyTableOf } from '../../requests/system/storage-keys.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../../storage/barrier/store.ts';
+import { pathOfItem } from '../contract/converter.ts';
 import type { ExportedMount, ExportItem, ExportSection } from '../contract/exporter.ts';
 import { exporterOf } from '../converters/exporters.ts';
 import {
@@ -109,7 +110,8 @@ class Run {
       for await (const [key, value] of this.#entriesOf(mount, section, sections)) {
         if (mount.exporter === undefined) return;
         const name = key.slice(section.keys.length);
-        await this.#item(mount, section, work, { name, path: section.path?.(name) ?? '', value });
+        const path = section.path ? pathOfItem(section.path, name) : '';
+        await this.#item(mount, section, work, { name, path, value });
         this.#input.progress(++this.#entries);
       }
     }

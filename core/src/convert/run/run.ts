@@ -16,7 +16,7 @@ import { mountRequestPath, publicType } from '../../model/mounts/mount.ts';
 import { createDefaultPolicies } from '../../model/policy/policies.ts';
 import { ensureTokenSalt } from '../../model/tokens/token-text.ts';
 import { compareKeys } from '../../storage/engine/key-order.ts';
-import type { Section, SourceMount } from '../contract/converter.ts';
+import { pathOfItem, type Section, type SourceMount } from '../contract/converter.ts';
 import type { converterOf } from '../converters/converters.ts';
 import { convertTables, type Tables } from '../converters/system/tables.ts';
 import { Unreachable } from '../source/storage.ts';
@@ -327,7 +327,7 @@ async function convertEntry(
   };
   const failure = await attempt.failureOf(async () => {
     if (section.path === undefined) return convert();
-    const path = pathFromRoot(mount, section.path(name));
+    const path = pathFromRoot(mount, pathOfItem(section.path, name));
     const isConverted = await attempt.part(path, namespace, () => convert(path));
     if (section.ifExcluded && !isConverted && findings.blockers.length === 0)
       findings.notes.push([path, section.ifExcluded]);

@@ -38,7 +38,7 @@ export const TWINS = { policies: 'policies', period: 'period' };
 export const approleConverter: Converter = {
   sections: () => [
     { entries: 'salt', convert: async ({ view, value }) => putSalt(view, toBase64(value)) },
-    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole, readRest: readSecretIds },
+    { entries: 'role/', path: 'role/', convert: convertRole, readRest: readSecretIds },
     { entries: 'role_id/', skipped: 'an index of the roles' },
     ...[SHARED, LOCAL].flatMap((folders): readonly Section[] => [
       { entries: folders.secretIds, convert: (item) => convertSecretId(item, folders) },

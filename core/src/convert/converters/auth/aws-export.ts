@@ -48,12 +48,7 @@ export const awsAuthExporter: Exporter = {
     entrySection({ keys: IDENTITY_CONFIG }, 'mount', identityFields),
     entrySection({ keys: ACCESS_TIDY.settings, target: STORED.accessTidy }, 'mount', tidyFields),
     entrySection({ keys: DENY_TIDY.settings, target: STORED.denyTidy }, 'mount', tidyFields),
-    {
-      keys: CERTIFICATES,
-      path: (name) => CERTIFICATES + name,
-      export: exportCertificate,
-      ifLeftOut: 'nothing',
-    },
+    { keys: CERTIFICATES, path: CERTIFICATES, export: exportCertificate, ifLeftOut: 'nothing' },
     entrySection({ keys: STS_ROLES }, 'mount', (item) =>
       fieldsOf(item.json<StsRole>(), { arn: 'sts_role', externalId: 'external_id' }),
     ),

@@ -33,9 +33,9 @@ export const awsAuthConverter: Converter = {
     writeSection(STORED.accessTidy, 'config/tidy/identity-accesslist'),
     writeSection(STORED.denyTidy, 'config/tidy/roletag-denylist'),
     { entries: 'config/version', skipped: 'each role has its own version' },
-    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
-    { entries: STORED.accessList, path: (id) => `identity-accesslist/${id}`, convert: convertInstance },
-    { entries: STORED.denyList, path: (tag) => `roletag-denylist/${tag}`, convert: convertDeniedTag },
+    { entries: 'role/', path: 'role/', convert: convertRole },
+    { entries: STORED.accessList, path: 'identity-accesslist/', convert: convertInstance },
+    { entries: STORED.denyList, path: 'roletag-denylist/', convert: convertDeniedTag },
   ],
   login: awsLogin,
 };

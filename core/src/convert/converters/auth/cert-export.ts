@@ -19,9 +19,9 @@ const VERIFIED_SERIALS_MAX = 1000;
 export const certExporter: Exporter = {
   sections: () => [
     entrySection({ keys: CONFIG }, 'nothing', configFields),
-    { keys: LISTS, path: (name) => `crls/${name}`, export: exportList, ifLeftOut: 'mount' },
+    { keys: LISTS, path: 'crls/', export: exportList, ifLeftOut: 'mount' },
     { keys: SERIALS, skipped: 'exported with their CRL' },
-    { keys: ROLES, path: (name) => `certs/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+    { keys: ROLES, path: 'certs/', export: exportRole, ifLeftOut: 'nothing' },
   ],
   login: async (item, { metadata }) => ({ internal_data: await identityOf(item, metadata) }),
 };

@@ -18,14 +18,14 @@ export const TWINS = {
 
 export const certConverter: Converter = {
   sections: () => [
-    { entries: 'config', path: () => 'config', convert: convertConfig },
+    { entries: 'config', path: 'config', convert: convertConfig },
     {
       entries: 'crls/',
-      path: (name) => `crls/${name}`,
+      path: 'crls/',
       convert: convertList,
       ifExcluded: 'the certificates that it revokes can log in again',
     },
-    { entries: 'cert/', path: (name) => `certs/${name}`, convert: convertRole },
+    { entries: 'cert/', path: 'certs/', convert: convertRole },
   ],
   // A renewal needs no internal data, because the metadata identifies the certificate by its serial number, common name and key
   // IDs.

@@ -10,7 +10,7 @@ export const TWINS = { ttl: 'ttl', max_ttl: 'max_ttl' };
 
 export const githubConverter: Converter = {
   sections: () => [
-    { entries: 'config', path: () => 'config', convert: convertConfig },
+    { entries: 'config', path: 'config', convert: convertConfig },
     mappings(TEAMS),
     mappings(USERS),
   ],
@@ -31,7 +31,7 @@ async function convertConfig(item: Item): Promise<void> {
 function mappings(folder: string): Section {
   return {
     entries: `struct/${folder}`,
-    path: (name) => folder + name,
+    path: folder,
     async convert(item) {
       // Vault stores every field of a write, and uses only a `value` that is a string.
       const { key, value } = item.stored().rest();

@@ -22,7 +22,7 @@ const DEPTH = 'groups_recurse_max_depth';
 
 export const jwtExporter: Exporter = {
   sections: () => [
-    { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
+    { keys: CONFIG, path: 'config', export: exportConfig, ifLeftOut: 'nothing' },
     entrySection({ keys: ROLES }, 'nothing', roleFields),
   ],
   async login({ target }, { metadata }) {

@@ -26,13 +26,9 @@ const LACKING = ['callback_mode', 'oauth2_metadata', 'token_policies_template_cl
 
 export const jwtConverter: Converter = {
   sections: () => [
-    { entries: 'config', path: () => 'config', convert: convertConfig },
-    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
-    {
-      entries: 'cel/role/',
-      path: (name) => `cel/role/${name}`,
-      convert: () => Promise.reject(new Unconvertible(NO_CEL)),
-    },
+    { entries: 'config', path: 'config', convert: convertConfig },
+    { entries: 'role/', path: 'role/', convert: convertRole },
+    { entries: 'cel/role/', path: 'cel/role/', convert: () => Promise.reject(new Unconvertible(NO_CEL)) },
   ],
   async login({ view }, { internal, metadata }) {
     // Holdfast renews by the role in the metadata, which a CEL program or an old claim mapping chose freely.

@@ -18,8 +18,8 @@ const YAML_SCALAR = /^(?:[\d.-]|(?:true|false|yes|no|on|off|null|y|n)$)/i;
 
 export const kubernetesExporter: Exporter = {
   sections: () => [
-    { keys: CONFIG, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
-    { keys: ROLES, path: (name) => `role/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+    { keys: CONFIG, path: 'config', export: exportConfig, ifLeftOut: 'nothing' },
+    { keys: ROLES, path: 'role/', export: exportRole, ifLeftOut: 'nothing' },
   ],
   async login({ target }, { metadata }) {
     if (target.product === 'openbao')

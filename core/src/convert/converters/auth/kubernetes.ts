@@ -21,8 +21,8 @@ export const TWINS = {
 
 export const kubernetesConverter: Converter = {
   sections: () => [
-    { entries: 'config', path: () => 'config', convert: convertConfig },
-    { entries: 'role/', path: (name) => `role/${name}`, convert: convertRole },
+    { entries: 'config', path: 'config', convert: convertConfig },
+    { entries: 'role/', path: 'role/', convert: convertRole },
   ],
   login: renewedByMetadata('role'),
 };

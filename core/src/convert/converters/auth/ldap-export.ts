@@ -32,7 +32,7 @@ const OF_THE_ENGINE = refused('it has a setting of the LDAP secrets engine');
  */
 export const ldapAuthExporter: Exporter = {
   sections: () => [
-    { keys: CONNECTIONS + DIRECTORY, path: () => 'config', export: exportConfig, ifLeftOut: 'nothing' },
+    { keys: CONNECTIONS + DIRECTORY, path: 'config', export: exportConfig, ifLeftOut: 'nothing' },
     { keys: `password/${ROOT}`, skipped: 'exported with the configuration' },
     entrySection({ keys: GROUPS, path: 'groups/', target: 'group/' }, 'mount', (item) =>
       fieldsOf(item.json<Group>(), { policies: 'Policies' }),

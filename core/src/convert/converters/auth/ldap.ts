@@ -18,9 +18,9 @@ type Client = 'before-1.9' | 'before-1.16' | 'current';
 
 export const ldapAuthConverter: Converter = {
   sections: () => [
-    { entries: 'config', path: () => 'config', convert: convertConfig },
-    { entries: 'group/', path: (name) => `groups/${name}`, convert: convertGroup },
-    { entries: 'user/', path: (name) => `users/${name}`, convert: convertUser },
+    { entries: 'config', path: 'config', convert: convertConfig },
+    { entries: 'group/', path: 'groups/', convert: convertGroup },
+    { entries: 'user/', path: 'users/', convert: convertUser },
   ],
   async login({ view }, { internal, metadata, auth }) {
     const [name = '', password] = [metadata['username'], internal.text('password')];

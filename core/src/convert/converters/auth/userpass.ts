@@ -11,7 +11,7 @@ import { tokenSettings } from './token-fields.ts';
 export const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };
 
 export const userpassConverter: Converter = {
-  sections: () => [{ entries: 'user/', path: (name) => `users/${name}`, convert: convertUser }],
+  sections: () => [{ entries: 'user/', path: 'users/', convert: convertUser }],
   login: renewedByMetadata(),
 };
 

@@ -20,7 +20,7 @@ import {
 import { displayTime } from '../../../base/as-migrated.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, decisionsOf, fieldsOf, goTimeOf, refused } from '../../contract/fields.ts';
+import { asDuration, decisionsOf, fieldsOf, goTimeOf, omitted, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
 import { entrySection } from '../entry-section.ts';
@@ -42,17 +42,12 @@ export const awsEngineExporter: Exporter = {
   },
   sections: () => [
     // Without its key, the mount would act with the credentials of the target's server.
-    { keys: SETTINGS, path: () => SETTINGS, export: exportAccount, ifLeftOut: 'mount' },
+    { keys: SETTINGS, path: SETTINGS, export: exportAccount, ifLeftOut: 'mount' },
     entrySection({ keys: LEASE_TIMES }, 'mount', (item) =>
       fieldsOf(item.json<LeaseTimes>(), { ttlMs: asDuration('Lease'), maxTtlMs: asDuration('LeaseMax') }),
     ),
     entrySection({ keys: ROLES, path: 'roles/', target: 'role/' }, 'nothing', roleFields),
-    {
-      keys: STATIC_ROLES,
-      path: (name) => `static-roles/${name}`,
-      export: exportStaticRole,
-      ifLeftOut: 'nothing',
-    },
+    { keys: STATIC_ROLES, path: 'static-roles/', export: exportStaticRole, ifLeftOut: 'nothing' },
     { keys: RETIRED, export: reportRetired, ifLeftOut: 'nothing' },
     { keys: ROOT_KEY, skipped: 'read with config/root' },
     { keys: STATIC_KEYS, skipped: 'read with its static role' },
@@ -153,7 +148,6 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
       priorKeyIds: { omitted: 'a rotation of the target deletes the older of two keys' },
     }),
   );
-  const ofFailover = { omitted: 'for the check after a failover' };
   item.put(
     credentials,
     fieldsOf(key, {
@@ -163,7 +157,7 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
       }),
       asMigrated: { omitted: 'in expiration' },
       previousKeyId: { omitted: 'the next rotation deletes it, as the older of two keys' },
-      ...{ time: ofFailover, epoch: ofFailover, importEpoch: ofFailover },
+      ...omitted('for the check after a failover', 'time', 'epoch', 'importEpoch'),
     }),
   );
   if (key.previousKeyId !== undefined)
@@ -188,11 +182,10 @@ async function reportRetired(item: ExportItem): Promise<void> {
 
 async function leaseOf(item: ExportItem, user: User): Promise<Json> {
   await mustBeOwn(item, user);
-  const ofHoldfast = { omitted: 'for a failover, or for a mount that was moved' };
   return fieldsOf(user, {
     ...USER_ID,
     name: (username) => ({ secret_type: SECRET_TYPE, is_sts: false, username }),
     role: { omitted: 'in the lease ID' },
-    ...{ createTime: ofHoldfast, intendedEnd: ofHoldfast, serverAccess: ofHoldfast },
+    ...omitted('for a failover, or for a mount that was moved', 'createTime', 'intendedEnd', 'serverAccess'),
   });
 }

@@ -12,7 +12,7 @@ import type { User } from '../../../backends/engines/database/user.ts';
 import { sameJson } from '../../../base/json.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { fieldsOf } from '../../contract/fields.ts';
+import { fieldsOf, omitted } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { accountSections, mustBeOwn, USER_ID } from './accounts/users-export.ts';
 import { exportConnection } from './database-connection-export.ts';
@@ -21,13 +21,8 @@ import { exportRole, exportStaticRole, foldsNames, revocationOf } from './databa
 export const databaseExporter: Exporter = {
   sections: () => [
     { keys: CONNECTIONS, path: pathOf, export: exportConnection, ifLeftOut: 'nothing' },
-    { keys: ROLES, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' },
-    {
-      keys: STATIC_ROLES,
-      path: (name) => `static-roles/${name}`,
-      export: exportStaticRole,
-      ifLeftOut: 'nothing',
-    },
+    { keys: ROLES, path: 'roles/', export: exportRole, ifLeftOut: 'nothing' },
+    { keys: STATIC_ROLES, path: 'static-roles/', export: exportStaticRole, ifLeftOut: 'nothing' },
     { keys: RETIRED, export: reportRetired, ifLeftOut: 'nothing' },
     { keys: 'password/root/', skipped: 'read with its connection' },
     { keys: 'password/static/', skipped: 'read with its static role' },
@@ -84,7 +79,7 @@ async function leaseOf(item: ExportItem, user: User): Promise<Json> {
       'the leases from before its connection or its hosts were changed can be revoked, but not renewed',
       `roles/${user.role}`,
     );
-  const ofHoldfast = { omitted: 'for a failover, or for a mount that was moved' };
+  const ofHoldfast = 'for a failover, or for a mount that was moved';
   return fieldsOf(user, {
     ...USER_ID,
     connection: 'db_name',
@@ -95,7 +90,6 @@ async function leaseOf(item: ExportItem, user: User): Promise<Json> {
     role: (own) => ({ role: isDetached ? `former ${own}` : own }),
     revocation: () => ({ revocation_statements: statements }),
     hosts: { omitted: 'in revocation_statements' },
-    ...{ maxTime: ofHoldfast, target: ofHoldfast, intendedEnd: ofHoldfast },
-    ...{ isNamedByPlugin: ofHoldfast, isExternal: ofHoldfast },
+    ...omitted(ofHoldfast, 'maxTime', 'target', 'intendedEnd', 'isNamedByPlugin', 'isExternal'),
   });
 }

@@ -27,7 +27,7 @@ import { sameJson, tryParseJson } from '../../../base/json.ts';
 import { shownFields } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { decisionsOf, fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, omitted } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { rewritten } from '../auth/pem-export.ts';
 import { putIntent } from './accounts/intents-export.ts';
@@ -57,13 +57,12 @@ export async function exportRole(item: ExportItem): Promise<void> {
     renewal: sqlFor(connection, role.renewal),
     rollback: sqlFor(connection, role.rollback),
   };
-  const inStatements = { omitted: 'in statements' };
   const fields = fieldsOf(role, {
     ...decisionsOf(ROLE_FIELDS),
     name: { omitted: 'in the key' },
     credential: credentialFields,
     creation: () => ({ statements }),
-    ...{ revocation: inStatements, renewal: inStatements, rollback: inStatements },
+    ...omitted('in statements', 'revocation', 'renewal', 'rollback'),
   });
   item.put(`role/${role.name}`, fields);
   const except = rewritten(

@@ -57,7 +57,7 @@ export const CREDENTIAL_TYPES: readonly string[] = ['password', 'rsa_private_key
 
 export const databaseConverter: Converter = {
   sections: () => [
-    { entries: 'config/', path: (name) => `config/${name}`, convert: convertConnection },
+    { entries: 'config/', path: 'config/', convert: convertConnection },
     roleSection('role/', 'roles/', convertRole),
     roleSection('static-role/', 'static-roles/', convertStaticRole),
     intentSection({

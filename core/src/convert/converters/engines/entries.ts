@@ -16,7 +16,7 @@ export function writeSection(
 ): Section {
   return {
     entries,
-    path: (name) => path + name,
+    path,
     async convert(item) {
       await item.write(path + item.name, await body(item.stored(), item));
     },

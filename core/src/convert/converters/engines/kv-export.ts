@@ -44,10 +44,10 @@ const VERSION_1: readonly ExportSection[] = [
 ];
 
 const VERSION_2: readonly ExportSection[] = [
-  { keys: 'config', path: () => 'config', export: exportConfig, ifLeftOut: 'mount' },
+  { keys: 'config', path: 'config', export: exportConfig, ifLeftOut: 'mount' },
   {
     keys: HISTORIES,
-    path: (name) => `metadata/${name}`,
+    path: 'metadata/',
     export: (item) => exportSecret(item, item.json()),
     ifLeftOut: 'nothing',
     isIndependent: true,

@@ -33,17 +33,12 @@ const CONFIG = 'config';
 
 export const ldapEngineExporter: Exporter = {
   sections: () => [
-    { keys: CONNECTIONS + DIRECTORY, path: () => CONFIG, export: exportConfig, ifLeftOut: 'nothing' },
+    { keys: CONNECTIONS + DIRECTORY, path: CONFIG, export: exportConfig, ifLeftOut: 'nothing' },
     entrySection({ keys: ROLES }, 'nothing', (item) =>
       fieldsOf(item.json<Role>(), { name: 'name', ...decisionsOf(ROLE_FIELDS) }),
     ),
-    {
-      keys: STATIC_ROLES,
-      path: (name) => STATIC_ROLES + name,
-      export: exportStaticRole,
-      ifLeftOut: 'nothing',
-    },
-    { keys: SETS, path: (name) => SETS + name, export: exportSet, ifLeftOut: 'nothing' },
+    { keys: STATIC_ROLES, path: STATIC_ROLES, export: exportStaticRole, ifLeftOut: 'nothing' },
+    { keys: SETS, path: SETS, export: exportSet, ifLeftOut: 'nothing' },
     { keys: `password/${ROOT}`, skipped: 'read with the configuration' },
     { keys: 'password/static/', skipped: 'read with its static role' },
     { keys: ACCOUNTS, skipped: 'read with its library set' },

@@ -23,7 +23,7 @@ import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { RANDOM_LENGTH, tokenIdOf } from '../../../model/tokens/token-text.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { decisionsOf, fieldsOf, goTimeOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, goTimeOf, omitted } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { LEASES } from '../tokens/source-lease.ts';
 import { isCurrent } from './accounts/passwords-export.ts';
@@ -56,8 +56,7 @@ export async function leaseOfLoan(
   borrowed: LoanLease,
 ): Promise<{ internal: Json; data?: Json }> {
   const { set, name, place: accountKey, id } = borrowed;
-  const read = { omitted: 'read below' };
-  fieldsOf(borrowed, { kind: read, set: read, name: read, place: read, id: read });
+  fieldsOf(borrowed, omitted('read below', 'kind', 'set', 'name', 'place', 'id'));
   const account = await getAccount(item.view, accountKey);
   if (account?.kind === 'lent' && account.loan.id === id)
     return { internal: internalOf(set, name), data: { service_account_name: name, password: id } };
@@ -71,8 +70,7 @@ async function exportAccount(
   name: string,
   account: Account,
 ): Promise<boolean> {
-  const read = { omitted: 'read below' };
-  fieldsOf(account, { name: read, kind: read, password: read, epoch: read, loan: read });
+  fieldsOf(account, omitted('read below', 'name', 'kind', 'password', 'epoch', 'loan'));
   const store = (checkOut: Json, password: string) => {
     item.put(`checkout/${name}`, checkOut);
     item.put(`password/${name}`, JSON.stringify(password));

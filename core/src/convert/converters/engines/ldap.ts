@@ -45,13 +45,13 @@ const SALTED_TOKEN = /^[0-9a-f]{40}$/;
 
 export const ldapEngineConverter: Converter = {
   sections: () => [
-    { entries: 'config', path: () => 'config', convert: convertConfig },
+    { entries: 'config', path: 'config', convert: convertConfig },
     writeSection('role/', 'role/', (stored) => ({
       ...requestOf(ROLE_FIELDS, stored),
       ...stored.ignore('name').rest(),
     })),
-    { entries: 'static-role/', path: (name) => `static-role/${name}`, convert: convertStaticRole },
-    { entries: 'library/', path: (name) => `library/${name}`, convert: convertSet, readRest: readAccounts },
+    { entries: 'static-role/', path: 'static-role/', convert: convertStaticRole },
+    { entries: 'library/', path: 'library/', convert: convertSet, readRest: readAccounts },
     ...['checkout/', 'password/'].map((entries) => ({ entries, skipped: 'read with its library set' })),
     intentSection({
       staticRotationKey: (item, { data }) =>

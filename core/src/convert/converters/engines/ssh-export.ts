@@ -26,8 +26,8 @@ export const sshExporter: Exporter = {
   },
   sections: () => [
     { keys: KEY, export: exportIssuers, ifLeftOut: 'nothing' },
-    { keys: ROLES, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' },
-    { keys: ZERO_ADDRESS, path: () => 'config/zeroaddress', export: exportZeroAddress, ifLeftOut: 'nothing' },
+    { keys: ROLES, path: 'roles/', export: exportRole, ifLeftOut: 'nothing' },
+    { keys: ZERO_ADDRESS, path: 'config/zeroaddress', export: exportZeroAddress, ifLeftOut: 'nothing' },
     { keys: PASSWORDS, export: reportPassword, ifLeftOut: 'nothing' },
   ],
   // The lease can still be looked up and revoked. The password that it names was never issued.

@@ -27,14 +27,14 @@ const TEMPLATE_SWITCHES = ['allowed_users_template', 'allowed_domains_template',
 
 export const sshConverter: Converter = {
   sections: () => [
-    { entries: 'config/issuer/', path: (id) => `issuer/${id}`, convert: convertIssuer },
+    { entries: 'config/issuer/', path: 'issuer/', convert: convertIssuer },
     ...[PRIVATE_KEY, OLD_PRIVATE_KEY].map((entries) => ({
       entries,
       path: () => 'config/ca',
       convert: convertAuthority,
     })),
     writeSection('roles/', 'roles/', roleFields),
-    { entries: 'config/zeroaddress', path: () => 'config/zeroaddress', convert: convertZeroAddress },
+    { entries: 'config/zeroaddress', path: 'config/zeroaddress', convert: convertZeroAddress },
     ...[PUBLIC_KEY, OLD_PUBLIC_KEY, MIGRATION_LOG, 'config/issuers'].map((entries) => ({
       entries,
       skipped: 'read with the CA',

@@ -12,7 +12,7 @@ import { ALGORITHMS } from './totp.ts';
 
 export const totpExporter: Exporter = {
   sections: () => [
-    { keys: KEYS, path: (name) => `keys/${name}`, export: exportKey, ifLeftOut: 'nothing' },
+    { keys: KEYS, path: 'keys/', export: exportKey, ifLeftOut: 'nothing' },
     {
       keys: SPENT,
       skipped: 'the target keeps used codes only in memory; a key tells of those that are still valid',

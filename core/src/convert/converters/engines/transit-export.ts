@@ -17,13 +17,13 @@ import type { WrappingKey } from '../../../backends/engines/transit/wrapping-key
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, refused } from '../../contract/fields.ts';
+import { asDuration, fieldsOf, omitted, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { entrySection } from '../entry-section.ts';
 import { CONVERGENT_VERSION, putKeyPolicy } from './key-policy-export.ts';
 import { TYPES, WRAPPING_KEY } from './transit.ts';
 
-const AS_IN_BACKUP = { omitted: 'the writer of backups gives its field' };
+const AS_IN_BACKUP = 'the writer of backups gives its field';
 /** The default `max_entry_size` of the target's storage. It limits writes, and not a restore. */
 const TARGET_ENTRY_BYTES_MAX = 1024 * 1024;
 
@@ -35,9 +35,9 @@ export const transitExporter: Exporter = {
     entrySection({ keys: 'config/cache', path: 'cache-config', target: 'config/cache' }, 'nothing', (item) =>
       fieldsOf(item.json<Cache>(), { size: 'size' }),
     ),
-    { keys: KEYS, path: (name) => `keys/${name}`, export: exportKey, ifLeftOut: 'nothing' },
+    { keys: KEYS, path: 'keys/', export: exportKey, ifLeftOut: 'nothing' },
     { keys: 'version/', skipped: 'read with their key' },
-    { keys: 'wrapping-key', path: () => 'wrapping_key', export: exportWrappingKey, ifLeftOut: 'nothing' },
+    { keys: 'wrapping-key', path: 'wrapping_key', export: exportWrappingKey, ifLeftOut: 'nothing' },
   ],
 };
 
@@ -93,22 +93,10 @@ function policyOf(item: ExportItem, key: Key): Json {
       );
       return { Imported: false };
     },
-    name: AS_IN_BACKUP,
-    derived: AS_IN_BACKUP,
-    kdf: AS_IN_BACKUP,
-    convergent: AS_IN_BACKUP,
-    convergentVersion: AS_IN_BACKUP,
-    exportable: AS_IN_BACKUP,
-    allowPlaintextBackup: AS_IN_BACKUP,
-    deletionAllowed: AS_IN_BACKUP,
-    latestVersion: AS_IN_BACKUP,
-    minAvailableVersion: AS_IN_BACKUP,
-    minDecryptionVersion: AS_IN_BACKUP,
-    minEncryptionVersion: AS_IN_BACKUP,
-    keySize: AS_IN_BACKUP,
-    allowImportedRotation: AS_IN_BACKUP,
-    backupInfo: AS_IN_BACKUP,
-    restoreInfo: AS_IN_BACKUP,
+    ...omitted(AS_IN_BACKUP, 'name', 'derived', 'kdf', 'convergent', 'convergentVersion', 'exportable'),
+    ...omitted(AS_IN_BACKUP, 'allowPlaintextBackup', 'deletionAllowed', 'latestVersion'),
+    ...omitted(AS_IN_BACKUP, 'minAvailableVersion', 'minDecryptionVersion', 'minEncryptionVersion'),
+    ...omitted(AS_IN_BACKUP, 'keySize', 'allowImportedRotation', 'backupInfo', 'restoreInfo'),
   });
 }
 
@@ -134,13 +122,8 @@ function checkVersions(item: ExportItem, key: Key, versions: Versions): void {
           'OpenBao refuses key versions with convergent encryption of version 1 or 2; encrypt their data with a newer key before the export',
           item.target.product === 'openbao' && key.convergent && scheme < CONVERGENT_VERSION,
         ),
-      creationTime: AS_IN_BACKUP,
-      asMigrated: AS_IN_BACKUP,
-      hmacKey: AS_IN_BACKUP,
-      secret: AS_IN_BACKUP,
-      privateKey: AS_IN_BACKUP,
-      publicKey: AS_IN_BACKUP,
-      certificates: AS_IN_BACKUP,
+      ...omitted(AS_IN_BACKUP, 'creationTime', 'asMigrated', 'hmacKey', 'secret'),
+      ...omitted(AS_IN_BACKUP, 'privateKey', 'publicKey', 'certificates'),
     });
   }
   for (const [text, kind] of findings) item.report(kind, text);

@@ -70,7 +70,7 @@ export const transitConverter: Converter = {
     })),
     {
       entries: 'policy/',
-      path: (name) => `keys/${name}`,
+      path: 'keys/',
       convert: convertKey,
       readRest: ({ source, name }) => source.get(`archive/${name}`),
     },

@@ -22,7 +22,7 @@ import { policyUsesOf } from './policy-uses-export.ts';
 
 export const ENTITY_EXPORT: ExportSection = {
   keys: ENTITIES,
-  path: (id) => `entity/id/${id}`,
+  path: 'entity/id/',
   export: exportEntity,
   ifLeftOut: 'everything',
 };

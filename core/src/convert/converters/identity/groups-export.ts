@@ -34,7 +34,7 @@ import { policyUsesOf } from './policy-uses-export.ts';
 
 export const GROUP_EXPORT: ExportSection = {
   keys: GROUPS,
-  path: (id) => `group/id/${id}`,
+  path: 'group/id/',
   export: exportGroup,
   ifLeftOut: 'everything',
 };

@@ -36,7 +36,7 @@ import { PROVIDER_KEYS, PUBLIC_CLIENT } from './oidc-provider.ts';
 import { TOKEN_KEYS } from './oidc-tokens.ts';
 
 export const OIDC_EXPORTS: readonly ExportSection[] = [
-  { keys: CONFIG_KEY, path: () => 'oidc/config', export: exportConfig, ifLeftOut: 'nothing' },
+  { keys: CONFIG_KEY, path: 'oidc/config', export: exportConfig, ifLeftOut: 'nothing' },
   section(KEYS, 'key', writeKey, 'everything'),
   section(ROLES, 'role', writeRole),
   section(assignments.prefix, 'assignment', writeAssignment),

@@ -27,13 +27,9 @@ export const PROVIDER_KEYS = {
 
 export const OIDC_PROVIDER_SECTIONS: readonly Section[] = [
   { entries: PROVIDER_KEYS.assignments + ALLOW_ALL, skipped: 'it is built in, and cannot be changed' },
-  {
-    entries: PROVIDER_KEYS.assignments,
-    path: (name) => `oidc/assignment/${name}`,
-    convert: convertAssignment,
-  },
-  { entries: PROVIDER_KEYS.scopes, path: (name) => `oidc/scope/${name}`, convert: convertScope },
-  { entries: PROVIDER_KEYS.clients, path: (name) => `oidc/client/${name}`, convert: convertClient },
+  { entries: PROVIDER_KEYS.assignments, path: 'oidc/assignment/', convert: convertAssignment },
+  { entries: PROVIDER_KEYS.scopes, path: 'oidc/scope/', convert: convertScope },
+  { entries: PROVIDER_KEYS.clients, path: 'oidc/client/', convert: convertClient },
   { entries: PROVIDER_KEYS.providers, convert: convertProvider },
 ];
 

@@ -31,9 +31,9 @@ export const OIDC_TOKEN_SECTIONS: readonly Section[] = [
   // The key itself ends in a slash, which file storage drops.
   { entries: TOKEN_KEYS.config, ...CONFIG },
   { entries: 'oidc_tokens/config', ...CONFIG },
-  { entries: TOKEN_KEYS.namedKeys, path: (name) => `oidc/key/${name}`, convert: convertKey },
+  { entries: TOKEN_KEYS.namedKeys, path: 'oidc/key/', convert: convertKey },
   { entries: TOKEN_KEYS.publicKeys, skipped: 'a public key is read with the named key that lists it' },
-  { entries: TOKEN_KEYS.roles, path: (name) => `oidc/role/${name}`, convert: convertRole },
+  { entries: TOKEN_KEYS.roles, path: 'oidc/role/', convert: convertRole },
 ];
 
 /**

@@ -16,7 +16,7 @@ export const AUDIT_EXPORTS: readonly ExportSection[] = [
   { keys: 'local/core/audit', export: exportTable, ifLeftOut: 'nothing' },
   {
     keys: 'shared/core/audited-headers',
-    path: () => 'config/auditing/request-headers',
+    path: 'config/auditing/request-headers',
     export: exportHeaders,
     ifLeftOut: 'nothing',
   },

@@ -57,7 +57,7 @@ export function noted(entries: string, path: string, text: string): Section {
 function unsupported(folder: string, what: string): Section {
   return {
     entries: `sys/${folder}`,
-    path: (name) => folder + name,
+    path: folder,
     async convert() {
       throw new Unconvertible(`Holdfast does not support ${what}`);
     },

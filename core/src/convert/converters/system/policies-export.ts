@@ -27,12 +27,7 @@ import { policyWarnings } from './policy-warnings-export.ts';
 
 export const POLICY_EXPORTS: readonly ExportSection[] = [
   { keys: POLICY_PREFIX, export: exportAcl, ifLeftOut: 'everything' },
-  {
-    keys: PASSWORD_POLICIES,
-    path: (name) => `policies/password/${name}`,
-    export: exportPasswordPolicy,
-    ifLeftOut: 'nothing',
-  },
+  { keys: PASSWORD_POLICIES, path: 'policies/password/', export: exportPasswordPolicy, ifLeftOut: 'nothing' },
 ];
 
 /** The maximum size of the character set across all rules of a password policy, in both products. */

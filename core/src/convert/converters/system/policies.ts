@@ -16,7 +16,7 @@ export const POLICY_SECTIONS: readonly Section[] = [
   { entries: 'sys/policy/', convert: convertAcl },
   {
     entries: 'sys/password_policy/',
-    path: (name) => `policies/password/${name}`,
+    path: 'policies/password/',
     async convert(item) {
       await item.write(`policies/password/${item.name}`, item.stored().rest());
     },

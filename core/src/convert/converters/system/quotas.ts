@@ -13,7 +13,7 @@ import { jsonOf } from '../../source/stored.ts';
 export const HAS_EXEMPT_PATHS = 'sys/quotas/default_rate_limit_exempt_paths_toggle';
 
 export const QUOTA_SECTIONS: readonly Section[] = [
-  { entries: 'sys/quotas/config', path: () => 'quotas/config', convert: convertConfig },
+  { entries: 'sys/quotas/config', path: 'quotas/config', convert: convertConfig },
   { entries: HAS_EXEMPT_PATHS, skipped: 'it is read with the quota configuration' },
   { entries: 'sys/quotas/rate-limit/', path: pathOf, convert: convertRateLimit },
 ];

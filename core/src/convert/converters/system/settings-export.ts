@@ -11,7 +11,7 @@ import { CORS, GROUP_POLICY } from './settings.ts';
 export const SETTING_EXPORTS: readonly ExportSection[] = [
   { keys: CORS_KEY, path: () => CORS, export: exportCors, ifLeftOut: 'nothing' },
   { keys: UI_HEADERS_KEY, path: () => 'config/ui/headers', export: exportUiHeaders, ifLeftOut: 'nothing' },
-  { keys: ANY_MODE_KEY, path: () => GROUP_POLICY, export: exportAnyMode, ifLeftOut: 'nothing' },
+  { keys: ANY_MODE_KEY, path: GROUP_POLICY, export: exportAnyMode, ifLeftOut: 'nothing' },
   { keys: CONFIG_KEY, path: () => 'rotate/config', export: exportRotation, ifLeftOut: 'nothing' },
 ];
 

@@ -17,14 +17,14 @@ export const CORS = 'config/cors';
 export const GROUP_POLICY = 'config/group-policy-application';
 
 export const SETTING_SECTIONS: readonly Section[] = [
-  { entries: 'sys/config/cors', path: () => CORS, convert: convertCors },
+  { entries: 'sys/config/cors', path: CORS, convert: convertCors },
   { entries: 'sys/uiconfig', convert: convertUiHeaders },
   { entries: 'sys/uiconfig_plaintext', skipped: 'it is a copy of the UI headers for a sealed server' },
-  { entries: 'core/raft/autopilot/configuration', path: () => AUTOPILOT, convert: convertAutopilot },
-  { entries: 'core/keyring', path: () => 'rotate/config', convert: convertRotation },
+  { entries: 'core/raft/autopilot/configuration', path: AUTOPILOT, convert: convertAutopilot },
+  { entries: 'core/keyring', path: 'rotate/config', convert: convertRotation },
   {
     entries: 'core/group-policy-application-mode',
-    path: () => GROUP_POLICY,
+    path: GROUP_POLICY,
     async convert(item) {
       await item.write(GROUP_POLICY, item.stored().rest());
     },

@@ -12,9 +12,9 @@ import { convertToken } from './token.ts';
 
 const OF_ROOT: readonly Section[] = [
   // Batch tokens have no entry, so their keys are converted with the salt, which always exists.
-  { entries: SALT, path: () => '/sys/import/batch-tokens', convert: convertBatchKeys },
+  { entries: SALT, path: '/sys/import/batch-tokens', convert: convertBatchKeys },
   { entries: HMAC_KEY, convert: convertHmacKey },
-  { entries: WRAPPING_KEY, path: () => '/sys/wrapping/pubkey', convert: convertWrappingKey },
+  { entries: WRAPPING_KEY, path: '/sys/wrapping/pubkey', convert: convertWrappingKey },
   {
     entries: 'core/sscGenCounter/',
     skipped: 'it dates the WAL indexes in long tokens, which mean nothing here',
@@ -24,14 +24,11 @@ const OF_ROOT: readonly Section[] = [
 const OF_CHILDREN: readonly Section[] = [{ entries: SALT, skipped: 'tokens are found by it' }];
 
 const OF_ALL: readonly Section[] = [
-  { entries: TOKEN_ROLES, path: (name) => `roles/${name}`, convert: convertRole },
+  { entries: TOKEN_ROLES, path: 'roles/', convert: convertRole },
   { entries: TOKENS, convert: convertToken, isDispensable: true },
   { entries: LEASES, convert: convertLease },
   { entries: `${LEASES}auth/`, skipped: 'each token reads its lease' },
-  ...[ACCESSORS, PARENTS, LEASES_BY_TOKEN].map((entries) => ({
-    entries,
-    skipped: 'an index',
-  })),
+  ...[ACCESSORS, PARENTS, LEASES_BY_TOKEN].map((entries) => ({ entries, skipped: 'an index' })),
 ];
 
 export const tokenConverter: Converter = {

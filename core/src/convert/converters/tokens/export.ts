@@ -30,7 +30,7 @@ const OF_ROOT: readonly ExportSection[] = [
   rolesAt(ROLES.from),
   // Without it, the long tokens of Vault are refused.
   { keys: IMPORTED_HMAC_KEY, export: exportHmacKey, ifLeftOut: 'nothing' },
-  { keys: JWT_KEY, path: () => '/sys/wrapping/pubkey', export: exportWrappingKey, ifLeftOut: 'nothing' },
+  { keys: JWT_KEY, path: '/sys/wrapping/pubkey', export: exportWrappingKey, ifLeftOut: 'nothing' },
   { keys: TOKEN_PREFIX, export: exportToken, ifLeftOut: 'nothing' },
   { keys: LEASE_PREFIX, export: exportLease, ifLeftOut: 'nothing' },
   { keys: IMPORTED_BATCH_KEY, skipped: 'the target opens batch tokens only with its own keyring' },
@@ -47,7 +47,7 @@ export const tokenExporter: Exporter = {
 
 /** Builds the section for token roles. Leaving one out is safe: its tokens cannot be renewed, and nobody can create more. */
 function rolesAt(keys: string): ExportSection {
-  return { keys, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' };
+  return { keys, path: 'roles/', export: exportRole, ifLeftOut: 'nothing' };
 }
 
 /** Writes the salt of a namespace's token store. In the root namespace, it also reports each supplied token that is not exported. */

@@ -17,7 +17,7 @@ import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { lastDurationMs } from '../../../model/tokens/assumed-renewal.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ExportedMount, ExportedNamespace, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, durationOf, fieldsOf } from '../../contract/fields.ts';
+import { asDuration, durationOf, fieldsOf, omitted } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { LEASES, LEASES_BY_TOKEN } from './source-lease.ts';
 import { type TargetToken, type TargetTokens, targetTokens } from './target-tokens.ts';
@@ -95,9 +95,7 @@ async function putLease(item: ExportItem, { mount, home }: Engine, lease: Secret
 }
 
 function secretFieldsOf(lease: SecretLease): Json {
-  const inEntry = { omitted: 'the entry has it' };
-  const ofMount = { omitted: 'the target finds the mount by the path' };
-  const ended = { omitted: 'the lease arrives expired, and the target begins its own attempts' };
+  const ended = 'the lease arrives expired, and the target begins its own attempts';
   return fieldsOf(lease, {
     ttlMs: (ms) => ({
       lease: durationOf(Math.max(0, lastDurationMs(ms, lease.lastRenewal, lease.expireTime))),
@@ -105,29 +103,13 @@ function secretFieldsOf(lease: SecretLease): Json {
     maxTtlMs: asDuration('max_ttl'),
     renewable: 'renewable',
     internal: { omitted: 'its engine converts it' },
-    kind: inEntry,
-    id: inEntry,
-    namespace: inEntry,
-    path: inEntry,
-    tokenId: inEntry,
-    issueTime: inEntry,
-    expireTime: inEntry,
-    lastRenewal: inEntry,
-    asMigrated: inEntry,
+    ...omitted('the entry has it', 'kind', 'id', 'namespace', 'path', 'tokenId', 'issueTime'),
+    ...omitted('the entry has it', 'expireTime', 'lastRenewal', 'asMigrated'),
     tokenExpireTime: { omitted: 'the token that holds it in the target expires then' },
     renewingUntil: { omitted: 'no client was told of this end' },
-    mountPath: ofMount,
-    mountType: ofMount,
-    storage: ofMount,
-    left: ofMount,
-    attempts: ended,
-    retryTime: ended,
-    revokeError: ended,
-    revoked: ended,
-    irrevocable: ended,
-    forced: ended,
-    unconfirmed: ended,
-    cancelled: ended,
+    ...omitted('the target finds the mount by the path', 'mountPath', 'mountType', 'storage', 'left'),
+    ...omitted(ended, 'attempts', 'retryTime', 'revokeError', 'revoked'),
+    ...omitted(ended, 'irrevocable', 'forced', 'unconfirmed', 'cancelled'),
   });
 }
 

@@ -5,11 +5,10 @@
 import { relativeTo } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
-import { durationOf, fieldsOf } from '../../contract/fields.ts';
+import { durationOf, fieldsOf, omitted } from '../../contract/fields.ts';
 
 export const SERVICE_TYPE = 1;
 
-const IN_LEASE = { omitted: 'its lease has it' };
 const OF_MOUNT = { omitted: 'the target finds the mount by the path' };
 
 export function entryFieldsOf(token: TokenEntry): Json {
@@ -37,13 +36,7 @@ export function entryFieldsOf(token: TokenEntry): Json {
     noIdentityPolicies: 'no_identity_policies',
     mountPath: OF_MOUNT,
     mountUuid: OF_MOUNT,
-    expireTime: IN_LEASE,
-    askedExplicitMaxTtlMs: IN_LEASE,
-    renewable: IN_LEASE,
-    lastRenewalTime: IN_LEASE,
-    maxTtlMs: IN_LEASE,
-    groupAliases: IN_LEASE,
-    internal: IN_LEASE,
-    asMigrated: IN_LEASE,
+    ...omitted('its lease has it', 'expireTime', 'askedExplicitMaxTtlMs', 'renewable', 'lastRenewalTime'),
+    ...omitted('its lease has it', 'maxTtlMs', 'groupAliases', 'internal', 'asMigrated'),
   });
 }

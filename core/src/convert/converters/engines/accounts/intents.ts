@@ -24,7 +24,7 @@ export function intentSection(
 ): Section {
   return {
     entries: INTENTS,
-    path: (id) => INTENTS + id,
+    path: INTENTS,
     async convert(item) {
       const intent = intentOf(item.value);
       if (!Object.hasOwn(byType, intent.type))

@@ -13,7 +13,7 @@ import { ZERO_TIME } from '../../../../base/time.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { getJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ExportItem } from '../../../contract/exporter.ts';
-import { durationOf, fieldsOf, goTimeOf } from '../../../contract/fields.ts';
+import { durationOf, fieldsOf, goTimeOf, omitted } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import { hasTimeZone, parsedSchedule } from './cron-export.ts';
 
@@ -84,8 +84,7 @@ export async function isCurrent(item: ExportItem, epoch: string): Promise<boolea
 /** Returns the rotation fields of a static role for the target, and reports what the target cannot keep. */
 export async function staticRotationOf(item: ExportItem, role: Rotating): Promise<StaticRotation> {
   const { path, schedule, password, obstacle } = role;
-  const decided = { omitted: 'decided below' };
-  fieldsOf(schedule, { periodMs: decided, cron: decided, windowMs: decided, since: decided });
+  fieldsOf(schedule, omitted('decided below', 'periodMs', 'cron', 'windowMs', 'since'));
   // Without an epoch, Holdfast has yet to set a password that an operator has given.
   const pending =
     password.pending ?? ((password.epoch === '' && !password.isRotated && password.current) || undefined);

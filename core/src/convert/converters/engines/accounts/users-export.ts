@@ -13,22 +13,24 @@ import type { SecretLease } from '../../../../model/leases/lease.ts';
 import { mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { leaseKey } from '../../../../model/tokens/keys.ts';
 import { getJson } from '../../../../storage/barrier/json-entry.ts';
+import { eachKey } from '../../../../storage/barrier/listing.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { ExportItem, ExportSection } from '../../../contract/exporter.ts';
-import type { Decisions } from '../../../contract/fields.ts';
+import { type Decisions, omitted } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 
 const USERS = 'user/';
 const PAGE_KEYS = 256;
-const OF_HOLDFAST = { omitted: 'only Holdfast searches for users that a failover has lost' };
+const OF_HOLDFAST = 'only Holdfast searches for users that a failover has lost';
 
 /** Export decisions for the fields that identify a user in Holdfast. All are omitted. */
-export const USER_ID: Decisions<UserId & { readonly isUnique: boolean }> = {
-  connection: OF_HOLDFAST,
-  epoch: OF_HOLDFAST,
-  serial: OF_HOLDFAST,
-  isUnique: OF_HOLDFAST,
-};
+export const USER_ID: Decisions<UserId & { readonly isUnique: boolean }> = omitted(
+  OF_HOLDFAST,
+  'connection',
+  'epoch',
+  'serial',
+  'isUnique',
+);
 
 /** Returns the sections that all these engines share. `pathOf` gives the API path of a connection. */
 export function accountSections(pathOf: (connection: string) => string): readonly ExportSection[] {
@@ -58,15 +60,11 @@ export async function mustBeOwn(
 export async function* leasesIn(item: ExportItem, folder: string): AsyncGenerator<SecretLease> {
   const [tx, pace] = [inNamespace(item.tx, undefined), paceOf(item.env)];
   const prefix = leaseKey(mountRequestPath(item.mount.entry) + folder);
-  let page: readonly string[] = [];
-  do {
-    page = await tx.scan(prefix, PAGE_KEYS, page.at(-1));
-    for (const key of page) {
-      const lease = await getJson<SecretLease>(tx, key);
-      if (lease !== undefined) yield lease;
-    }
+  for await (const key of eachKey(tx, prefix, PAGE_KEYS)) {
+    const lease = await getJson<SecretLease>(tx, key);
+    if (lease !== undefined) yield lease;
     await pace();
-  } while (page.length === PAGE_KEYS);
+  }
 }
 
 /**

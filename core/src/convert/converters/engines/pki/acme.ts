@@ -16,7 +16,7 @@ const ACCOUNT_TIMES = ['account-created-date', 'account-max-cert-expiry', 'accou
 
 export const acmeSections: readonly Section[] = [
   { entries: 'acme/accounts/', convert: convertBelowAccount },
-  { entries: 'acme/eab/', path: (id) => `eab/${id}`, convert: convertExternalKey },
+  { entries: 'acme/eab/', path: 'eab/', convert: convertExternalKey },
   { entries: 'acme/account-thumbprints/', skipped: 'an index of the accounts' },
   { entries: 'acme/validations/', skipped: 'the challenges of unfinished orders' },
 ];

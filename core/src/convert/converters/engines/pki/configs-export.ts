@@ -12,7 +12,7 @@ import type { Json } from '../../../../model/logical/request.ts';
 import { isSplit } from '../../../../model/mounts/split-view.ts';
 import { getJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ExportItem, ExportSection } from '../../../contract/exporter.ts';
-import { asDuration, fieldsOf, goTimeOf, sameNames } from '../../../contract/fields.ts';
+import { asDuration, fieldsOf, goTimeOf, omitted, sameNames } from '../../../contract/fields.ts';
 import { entrySection } from '../../entry-section.ts';
 
 /** OpenBao's fixed limit: 90 days. */
@@ -21,14 +21,14 @@ const ACME_HEADERS = ['Replay-Nonce', 'Link', 'Location'];
 /** OpenBao's default. */
 const TIDY_PAGE_SIZE = 1000;
 
-const ENTERPRISE_ONLY = { omitted: 'only Vault Enterprise has it' };
-const SET_SWITCHES = ['unified_crl', 'unified_crl_on_existing_paths', 'cross_cluster_revocation'];
+const ENTERPRISE_ONLY = 'only Vault Enterprise has it';
+const SET_SWITCHES = ['unified_crl', 'unified_crl_on_existing_paths', 'cross_cluster_revocation'] as const;
 const ENTERPRISE_TIDY = [
   'tidy_cert_metadata',
   'tidy_revocation_queue',
   'tidy_cross_cluster_revoked_certs',
   'tidy_cmpv2_nonce_store',
-];
+] as const;
 
 export const configExports: readonly ExportSection[] = [
   entrySection({ keys: 'config/cluster' }, 'nothing', async ({ view }) =>
@@ -37,8 +37,8 @@ export const configExports: readonly ExportSection[] = [
   // Without its URLs, clients would not look for the revocation of a new certificate.
   entrySection({ keys: 'config/urls', target: 'urls' }, 'mount', urlFields),
   { keys: 'config/crl', skipped: 'exported for every mount, because Vault has other defaults' },
-  { keys: 'config/acme', path: () => 'config/acme', export: exportAcmeConfig, ifLeftOut: 'nothing' },
-  { keys: 'config/auto-tidy', path: () => 'config/auto-tidy', export: exportAutoTidy, ifLeftOut: 'nothing' },
+  { keys: 'config/acme', path: 'config/acme', export: exportAcmeConfig, ifLeftOut: 'nothing' },
+  { keys: 'config/auto-tidy', path: 'config/auto-tidy', export: exportAutoTidy, ifLeftOut: 'nothing' },
   { keys: ENABLED_TIME, skipped: 'exported with config/auto-tidy' },
   { keys: 'tidy/run', skipped: 'the progress of tidy on this cluster' },
 ];
@@ -49,9 +49,7 @@ export async function exportCrlConfig(item: ExportItem): Promise<void> {
     ...sameNames('expiry', 'disable', 'auto_rebuild', 'auto_rebuild_grace_period'),
     ...sameNames('enable_delta', 'delta_rebuild_interval', 'ocsp_disable', 'ocsp_expiry'),
     max_crl_entries: (limit) => ({ max_crl_entries: limit || -1 }),
-    unified_crl: ENTERPRISE_ONLY,
-    unified_crl_on_existing_paths: ENTERPRISE_ONLY,
-    cross_cluster_revocation: ENTERPRISE_ONLY,
+    ...omitted(ENTERPRISE_ONLY, ...SET_SWITCHES),
   });
   item.put('config/crl', { ...fields, version: 2 });
   item.verify('config/crl', {
@@ -123,10 +121,7 @@ async function exportAutoTidy(item: ExportItem): Promise<void> {
     ...sameNames('enabled', 'tidy_cert_store', 'tidy_revoked_certs', 'tidy_revoked_cert_issuer_associations'),
     interval_duration: asDuration('interval_duration'),
     ...sameNames('tidy_expired_issuers', 'tidy_acme', 'tidy_move_legacy_ca_bundle'),
-    tidy_cert_metadata: ENTERPRISE_ONLY,
-    tidy_revocation_queue: ENTERPRISE_ONLY,
-    tidy_cross_cluster_revoked_certs: ENTERPRISE_ONLY,
-    tidy_cmpv2_nonce_store: ENTERPRISE_ONLY,
+    ...omitted(ENTERPRISE_ONLY, ...ENTERPRISE_TIDY),
     safety_buffer: asDuration('safety_buffer'),
     issuer_safety_buffer: asDuration('issuer_safety_buffer'),
     acme_account_safety_buffer: asDuration('acme_account_safety_buffer'),

@@ -15,17 +15,17 @@ import { choiceOf, configOf } from './settings.ts';
 export const configSections: readonly Section[] = [
   {
     entries: 'config/cluster',
-    path: () => 'config/cluster',
+    path: 'config/cluster',
     convert: async (item) => clusterConfig.put(item.view, configOf(CLUSTER_SETTINGS, item.stored())),
   },
   {
     entries: 'urls',
-    path: () => 'config/urls',
+    path: 'config/urls',
     convert: async (item) => urlConfig.put(item.view, configOf(URL_SETTINGS, item.stored())),
   },
-  { entries: 'config/crl', path: () => 'config/crl', convert: convertCrlConfig },
-  { entries: 'config/acme', path: () => 'config/acme', convert: convertAcmeConfig },
-  { entries: 'config/auto-tidy', path: () => 'config/auto-tidy', convert: convertAutoTidy },
+  { entries: 'config/crl', path: 'config/crl', convert: convertCrlConfig },
+  { entries: 'config/acme', path: 'config/acme', convert: convertAcmeConfig },
+  { entries: 'config/auto-tidy', path: 'config/auto-tidy', convert: convertAutoTidy },
   {
     entries: 'config/auto-tidy-last-run',
     convert: async (item) => putJson(item.view, ENABLED_TIME, item.stored().time('LastRunTime') ?? 0),

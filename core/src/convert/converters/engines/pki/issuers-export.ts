@@ -25,12 +25,10 @@ import { type Certificate, KEY_USAGE, NAME_CONSTRAINTS } from '../../../../base/
 import { traditionalKey } from '../../../../base/x509/key-info.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import type { ExportItem } from '../../../contract/exporter.ts';
-import { fieldsOf, goTimeOf } from '../../../contract/fields.ts';
+import { fieldsOf, goTimeOf, omitted } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import { revocationTimeFields } from './certificates-export.ts';
 import { ALGORITHMS, END_BEHAVIORS, MIGRATION_LOG, USAGE_BITS } from './issuers.ts';
-
-const IN_AIA = { omitted: 'in aia_uris' };
 
 /** Writes the migration log, which tells the target that there is no CA bundle from before Vault 1.11 to migrate. */
 export function exportMigrationLog(item: ExportItem): void {
@@ -189,10 +187,8 @@ function settingsOf(item: ExportItem, issuer: Issuer, withheld: readonly string[
         Object.entries(ALGORITHMS).find(([, known]) => known === name)?.[0] ?? 0,
       ),
     }),
-    issuing_certificates: IN_AIA,
-    crl_distribution_points: IN_AIA,
-    delta_crl_distribution_points: IN_AIA,
-    ocsp_servers: IN_AIA,
+    ...omitted('in aia_uris', 'issuing_certificates', 'crl_distribution_points'),
+    ...omitted('in aia_uris', 'delta_crl_distribution_points', 'ocsp_servers'),
     enable_aia_url_templating: (isTemplate) =>
       isTemplate || hasUrls(aia) ? { aia_uris: { ...aia, enable_templating: isTemplate } } : {},
     disable_name_checks: { omitted: 'it has no effect' },

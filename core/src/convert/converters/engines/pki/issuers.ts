@@ -54,11 +54,11 @@ export const ALGORITHMS: Readonly<Record<number, string>> = {
 };
 
 export const issuerSections: readonly Section[] = [
-  { entries: 'config/key/', path: (id) => `key/${id}`, convert: convertKey },
-  { entries: 'config/issuer/', path: (id) => `issuer/${id}`, convert: convertIssuer },
-  { entries: 'config/keys', path: () => 'config/keys', convert: convertDefaultKey },
-  { entries: 'config/issuers', path: () => 'config/issuers', convert: convertDefaultIssuer },
-  { entries: 'config/ca_bundle', path: () => 'config/ca', convert: convertBundle },
+  { entries: 'config/key/', path: 'key/', convert: convertKey },
+  { entries: 'config/issuer/', path: 'issuer/', convert: convertIssuer },
+  { entries: 'config/keys', path: 'config/keys', convert: convertDefaultKey },
+  { entries: 'config/issuers', path: 'config/issuers', convert: convertDefaultIssuer },
+  { entries: 'config/ca_bundle', path: 'config/ca', convert: convertBundle },
   { entries: MIGRATION_LOG, skipped: 'read with the CA bundle' },
   ...['ca', 'config/ca_bundle.bak'].map((entries) => ({ entries, skipped: 'a copy from the CA bundle' })),
 ];

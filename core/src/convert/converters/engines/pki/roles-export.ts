@@ -12,7 +12,7 @@ import { asDuration, type Decisions, fieldsOf, sameNames } from '../../../contra
 import { Unconvertible } from '../../../source/storage.ts';
 
 export const roleExports: readonly ExportSection[] = [
-  { keys: ROLE_PREFIX, path: (name) => `roles/${name}`, export: exportRole, ifLeftOut: 'nothing' },
+  { keys: ROLE_PREFIX, path: 'roles/', export: exportRole, ifLeftOut: 'nothing' },
 ];
 
 const DECISIONS: Decisions<Role> = {

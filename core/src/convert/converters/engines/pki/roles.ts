@@ -20,12 +20,8 @@ const USUAL_KEY_BITS: ReadonlyMap<string, number> = new Map([
 ]);
 
 export const roleSections: readonly Section[] = [
-  { entries: 'role/', path: (name) => `roles/${name}`, convert: convertRole },
-  {
-    entries: 'cel/role/',
-    path: (name) => `cel/roles/${name}`,
-    convert: () => Promise.reject(new Unconvertible(NO_CEL)),
-  },
+  { entries: 'role/', path: 'roles/', convert: convertRole },
+  { entries: 'cel/role/', path: 'cel/roles/', convert: () => Promise.reject(new Unconvertible(NO_CEL)) },
 ];
 
 async function convertRole(item: Item): Promise<void> {
