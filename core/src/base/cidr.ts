@@ -1,4 +1,6 @@
 /** Address ranges (RFC 4632, RFC 4291), for tokens that are bound to client addresses. */
+
+import { partitionPoint } from './binary-search.ts';
 import type { StepMeter } from './step-meter.ts';
 
 /** Parses an address into its value and width; undefined if it is invalid. An IPv4-mapped address (::ffff:a.b.c.d) counts as IPv4. */
@@ -107,13 +109,8 @@ export function withinAny(ranges: readonly string[]): (range: string) => boolean
   return (range) => {
     const inner = boundsOf(range);
     if (inner === undefined) return false;
-    let [low, high] = [0, outer.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((outer[middle]?.first ?? 0n) <= inner.first) low = middle + 1;
-      else high = middle;
-    }
-    return inner.last <= (outer[low - 1]?.last ?? -1n);
+    const after = partitionPoint(outer, ({ first }) => first <= inner.first);
+    return inner.last <= (outer[after - 1]?.last ?? -1n);
   };
 }
 

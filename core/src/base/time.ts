@@ -35,6 +35,11 @@ export function secondsLeft(ms: number): number {
   return ms > 0 && ms < 1000 ? 1 : Math.round(ms / 1000);
 }
 
+/** Returns the lower of two limits, where 0 means "no limit". */
+export function lowerLimit(a: number, b: number): number {
+  return a === 0 || b === 0 ? a || b : Math.min(a, b);
+}
+
 /** Go's zero time, which means "never". */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
 

@@ -6,6 +6,7 @@
 import type { AwsKeys } from '../../base/aws.ts';
 import type { Context } from '../../model/logical/context.ts';
 import { type AddressChange, httpDestinations } from '../../model/logical/new-address.ts';
+import { hasOwnKey } from './aws-root-key.ts';
 
 type Call = Pick<Context, 'mount' | 'sharesCredentials'> & {
   readonly fields: { readonly secret_key: string | undefined };
@@ -21,7 +22,7 @@ const OF_AWS =
 export function awsAddressChange(call: Call, before: Access, after: Access): AddressChange {
   const destinationsOf = ({ endpoints }: Access) =>
     httpDestinations(endpoints).filter(({ address }) => !OF_AWS.test(address));
-  if (hasKey(after)) {
+  if (hasOwnKey(after)) {
     return {
       secrets: [!call.fields.secret_key && { name: 'the stored access key', field: 'secret_key' }],
       before: destinationsOf(before),
@@ -31,11 +32,7 @@ export function awsAddressChange(call: Call, before: Access, after: Access): Add
   const usesServer = call.mount.namespace === undefined || call.sharesCredentials === true;
   return {
     secrets: [usesServer && { name: 'its own AWS credentials', field: 'access_key and secret_key' }],
-    before: hasKey(before) ? [] : destinationsOf(before),
+    before: hasOwnKey(before) ? [] : destinationsOf(before),
     after: destinationsOf(after),
   };
-}
-
-function hasKey({ keys }: Access): boolean {
-  return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
 }

@@ -39,7 +39,7 @@ export async function getRootKey(view: ReadTx): Promise<RootKey> {
 }
 
 /** Whether an access key is configured. Without one, the mount uses the AWS credentials of the server's environment. */
-export function hasOwnKey({ keys }: RootKey): boolean {
+export function hasOwnKey({ keys }: Pick<RootKey, 'keys'>): boolean {
   return keys.accessKeyId !== '' && keys.secretAccessKey !== '';
 }
 

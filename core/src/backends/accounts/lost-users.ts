@@ -114,17 +114,7 @@ export async function searchLost<Found extends Listed>(
   const isFirst = ((await external.read((view) => getSearchStats(view, connection)))?.time ?? 0) <= promotion;
   const madeBy = isFirst && begun < promotion + PROMPT_MS ? promotion : listed;
   const identify = await identifier(madeBy, pace);
-  const search = {
-    engine,
-    connection,
-    external: external,
-    mount,
-    pace,
-    users,
-    identify,
-    isRevoked,
-    adopted: 0,
-  };
+  const search = { engine, connection, external, mount, pace, users, identify, isRevoked, adopted: 0 };
   const deadline = external.env.clock.monotonic() + TASK_MS_MAX;
   for (const id of open) {
     if (!(await searchSeries(search, id, deadline))) return external.env.clock.now();

@@ -15,8 +15,6 @@ import type { ReadTx } from '../../storage/barrier/store.ts';
 /** The number of fields of a document that are handled in one step. */
 export const STEP_FIELDS = 1024;
 
-export type Page = { readonly after: string | undefined; readonly limit: number | undefined };
-
 /** Encodes `document` for storage. Throws Refusal 413 if it exceeds the limit on an entry's size or on the number of fields. */
 export function encodeDocument(env: Env, document: Json | null): Promise<Bytes> {
   return runPaced(encoded(document, env.entryBytesMax), paceOf(env));
@@ -77,14 +75,6 @@ export async function getDocument(
 /** `path` as the prefix of a listing: empty for the root, else with a trailing slash. */
 export function listPrefix(path: string): string {
   return path === '' || path.endsWith('/') ? path : `${path}/`;
-}
-
-/** `after` and `limit` as the store takes them; a limit that is not positive means all. */
-export function pageOf(page: Page): { after?: string; limit?: number } {
-  return {
-    ...(page.after !== undefined && page.after !== '' && { after: page.after }),
-    ...(page.limit !== undefined && page.limit > 0 && { limit: page.limit }),
-  };
 }
 
 /** Refusal 400 for a write to a folder. */

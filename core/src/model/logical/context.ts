@@ -15,7 +15,7 @@ import type { Backend } from './backend.ts';
 import type { EndedItem } from './ended.ts';
 import type { ExternalSteps } from './external-call.ts';
 import type { MountInstance, Mounts } from './instance.ts';
-import type { Request, Response } from './request.ts';
+import { NO_CONTENT, type Request, type Response } from './request.ts';
 import type { Serving } from './serving.ts';
 import type { Subject } from './subject.ts';
 
@@ -144,6 +144,14 @@ export function route<E extends Endpoint>(
     endpoint,
     handlers: handlers as unknown as Route['handlers'],
     ...(exists && { exists: exists as unknown as NonNullable<Route['exists']> }),
+  };
+}
+
+/** Builds the handler that deletes one entry of the mount, whether or not it exists. */
+export function deleting<E extends Endpoint>(keyOf: (call: Context<E>) => string): Handler<E> {
+  return async (call) => {
+    call.view.delete(keyOf(call));
+    return NO_CONTENT;
   };
 }
 

@@ -7,6 +7,7 @@
  * withheld.
  */
 
+import { foldersAbove } from '../../base/folders.ts';
 import { sameJson } from '../../base/json.ts';
 import type { Pace } from '../../base/pace.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
@@ -151,5 +152,5 @@ function within(paths: readonly string[]): (path: string) => boolean {
 }
 
 function prefixesOf(path: string): readonly string[] {
-  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
+  return foldersAbove(path).slice(1);
 }

@@ -1,4 +1,6 @@
 /** A set of shared mounts, by UUID, which may include those that do not exist yet. */
+
+import { partitionPoint } from '../../base/binary-search.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 
@@ -24,13 +26,7 @@ export function membership({ kind, uuids }: MountSet): (uuid: string) => boolean
 }
 
 export function includesMount({ kind, uuids }: MountSet, uuid: string): boolean {
-  let [low, high] = [0, uuids.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((uuids[middle] ?? '') < uuid) low = middle + 1;
-    else high = middle;
-  }
-  return (uuids[low] === uuid) === (kind === 'only');
+  return (uuids[partitionPoint(uuids, (one) => one < uuid)] === uuid) === (kind === 'only');
 }
 
 export function complement({ kind, uuids }: MountSet): MountSet {

@@ -5,6 +5,7 @@
  * other lies in the one leaf that a search reaches. Only the root may be empty. Keys compare as JavaScript's strings do.
  */
 
+import { partitionPoint } from '../../base/binary-search.ts';
 import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Pace } from '../../base/pace.ts';
 import { Fault } from '../../base/refusal.ts';
@@ -30,14 +31,7 @@ const PAGE_PART_MIN = 1 / 3;
 
 /** The position of the greatest key at or before `key` among sorted items; -1 if all are greater. */
 export function floorIndex(items: readonly Item[], key: string): number {
-  let low = 0;
-  let high = items.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (keyAt(items, middle) <= key) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return partitionPoint(items, (item) => item[0] <= key) - 1;
 }
 
 /** The tree below `prefix` as one transaction sees it. */

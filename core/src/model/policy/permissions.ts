@@ -1,5 +1,6 @@
 /** The permissions of a policy path, how they merge across policies, and the check of a request against them. */
 import type { StepMeter } from '../../base/step-meter.ts';
+import { lowerLimit } from '../../base/time.ts';
 import type { AccessRequest, Capability } from './acl.ts';
 import {
   namesPermitted,
@@ -45,8 +46,8 @@ export function mergePermissions(a: Permissions, b: Permissions, spend: StepMete
     deniedParameters: mergeParameters(a.deniedParameters, b.deniedParameters),
     requiredParameters: [...new Set([...a.requiredParameters, ...b.requiredParameters])],
     eventTypes: b.eventTypes.length === 0 ? a.eventTypes : [...new Set([...a.eventTypes, ...b.eventTypes])],
-    minWrappingTtlMs: smallerBound(a.minWrappingTtlMs, b.minWrappingTtlMs),
-    maxWrappingTtlMs: smallerBound(a.maxWrappingTtlMs, b.maxWrappingTtlMs),
+    minWrappingTtlMs: lowerLimit(a.minWrappingTtlMs, b.minWrappingTtlMs),
+    maxWrappingTtlMs: lowerLimit(a.maxWrappingTtlMs, b.maxWrappingTtlMs),
   };
 }
 
@@ -61,10 +62,6 @@ function mergeSteps({
   for (const lists of [allowedParameters, deniedParameters])
     for (const values of lists?.values() ?? []) steps += NAME_STEPS + (values.length >> 2);
   return steps;
-}
-
-function smallerBound(a: number, b: number): number {
-  return a === 0 ? b : b === 0 ? a : Math.min(a, b);
 }
 
 function mergeParameters(

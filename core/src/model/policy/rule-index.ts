@@ -6,6 +6,7 @@
 
 import { moreSpecific, type Pattern, parsePattern } from '@holdfast/api/policy-pattern';
 import type { PolicySemantics } from '@holdfast/api/policy-semantics';
+import { partitionPoint } from '../../base/binary-search.ts';
 import { dataBytes, detached, REFERENCE_BYTES, textBytes } from '../../base/footprint.ts';
 import type { Steps } from '../../base/pace.ts';
 import { type StepMeter, UNMETERED } from '../../base/step-meter.ts';
@@ -138,13 +139,8 @@ export function findExact(index: RuleIndex, path: string): Match | undefined {
 
 /** The entry whose text is `path`. */
 export function entryFor({ sorted }: RuleIndex, path: string): RuleEntry | undefined {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle]?.text ?? '') < path) low = middle + 1;
-    else high = middle;
-  }
-  return sorted[low]?.text === path ? sorted[low] : undefined;
+  const entry = sorted[partitionPoint(sorted, ({ text }) => text < path)];
+  return entry?.text === path ? entry : undefined;
 }
 
 /** The entries whose text does not differ from `start` before its first `+` or `*`. */

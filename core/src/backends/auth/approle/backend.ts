@@ -15,15 +15,14 @@ import { rolePutBack, secretIdPutBack } from './put-back.ts';
 import { approleRecovery, recoverRole, recoverSecretId, restoreRole, restoreSecretId } from './recovery.ts';
 import { getRole, ROLE_IDS, ROLES, SALT } from './role.ts';
 import { roleOptionRoutes } from './role-options.ts';
-import { roleRoute, rolesRoute } from './roles.ts';
+import { roleRoutes } from './roles.ts';
 import { EXPIRES, REMOVED_ROLES, SECRET_IDS } from './secret-id.ts';
 import { secretIdRoutes } from './secret-ids.ts';
 
 const SERVING: Serving = { inSnapshots: /^role(?:\/[^/]+)?$/, onWorkers: /^login$/, usesNoThreads: true };
 
 export const approleRoutes: readonly Route[] = [
-  rolesRoute,
-  roleRoute,
+  ...roleRoutes,
   ...roleOptionRoutes,
   ...secretIdRoutes,
   tidyRoute,

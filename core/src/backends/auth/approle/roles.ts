@@ -2,7 +2,7 @@
 import { approleRole, approleRoles } from '@holdfast/api/endpoints/approle';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { roleName } from '../role-name.ts';
@@ -12,13 +12,14 @@ import { removeSecretIdsEverywhere } from './secret-id.ts';
 
 type Call = Context<typeof approleRole>;
 
-export const rolesRoute = route(approleRoles, { list: lowerCaseNamesIn(ROLES) });
-
-export const roleRoute = route(
-  approleRole,
-  { read, update, delete: remove },
-  async ({ view, fields }) => (await getRole(view, fields.role_name)) !== undefined,
-);
+export const roleRoutes: readonly Route[] = [
+  route(approleRoles, { list: lowerCaseNamesIn(ROLES) }),
+  route(
+    approleRole,
+    { read, update, delete: remove },
+    async ({ view, fields }) => (await getRole(view, fields.role_name)) !== undefined,
+  ),
+];
 
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, fields.role_name);

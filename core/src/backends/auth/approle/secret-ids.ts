@@ -57,57 +57,39 @@ const destroyAccessor = destroying<typeof approleSecretIdAccessorDestroy>(BY_ACC
 ]);
 
 export const secretIdRoutes: readonly Route[] = [
-  withSubject(
-    route(approleSecretId, {
-      update: (call) => createSecretId(call, uuid(call.env.entropy)),
-      list: async (call) => {
-        const { role, ids } = await roleOf(call, 400);
-        return { data: { keys: await listAccessors(ids, role, pageOf(call.fields)) } };
-      },
-    }),
-    subject,
-  ),
-  withSubject(
-    route(approleCustomSecretId, {
-      update: (call) => createSecretId(call, required('secret_id', call.fields.secret_id)),
-    }),
-    subject,
-  ),
-  withSubject(
-    route(approleSecretIdLookup, {
-      update: async (call) => {
-        const text = required('secret_id', call.fields.secret_id);
-        const { role, ids } = await roleOf(call, 400);
-        const found = await findSecretId(ids, call.env, role, text);
-        return found === undefined ? NO_CONTENT : { data: shown(found.secretId) };
-      },
-    }),
-    subject,
-  ),
-  withSubject(route(approleSecretIdDestroy, { update: destroy, delete: destroy }), subject),
-  withSubject(
-    route(approleSecretIdAccessorLookup, {
-      update: async (call) => {
-        const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
-        // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
-        const { role, ids } = await roleOf(call, 500);
-        const found = await findByAccessor(ids, call.env, role, accessor);
-        // A response rather than an error, as in Vault: clients look for the text in its data.
-        return found === undefined
-          ? { status: 404, data: { error: unknownAccessor(accessor) } }
-          : { data: shown(found.secretId) };
-      },
-    }),
-    subject,
-  ),
-  withSubject(
-    route(approleSecretIdAccessorDestroy, {
-      update: destroyAccessor,
-      delete: destroyAccessor,
-    }),
-    subject,
-  ),
-];
+  route(approleSecretId, {
+    update: (call) => createSecretId(call, uuid(call.env.entropy)),
+    list: async (call) => {
+      const { role, ids } = await roleOf(call, 400);
+      return { data: { keys: await listAccessors(ids, role, pageOf(call.fields)) } };
+    },
+  }),
+  route(approleCustomSecretId, {
+    update: (call) => createSecretId(call, required('secret_id', call.fields.secret_id)),
+  }),
+  route(approleSecretIdLookup, {
+    update: async (call) => {
+      const text = required('secret_id', call.fields.secret_id);
+      const { role, ids } = await roleOf(call, 400);
+      const found = await findSecretId(ids, call.env, role, text);
+      return found === undefined ? NO_CONTENT : { data: shown(found.secretId) };
+    },
+  }),
+  route(approleSecretIdDestroy, { update: destroy, delete: destroy }),
+  route(approleSecretIdAccessorLookup, {
+    update: async (call) => {
+      const accessor = required('secret_id_accessor', call.fields.secret_id_accessor);
+      // Terraform drops a secret id of a deleted role from its state only after Vault's 500.
+      const { role, ids } = await roleOf(call, 500);
+      const found = await findByAccessor(ids, call.env, role, accessor);
+      // A response rather than an error, as in Vault: clients look for the text in its data.
+      return found === undefined
+        ? { status: 404, data: { error: unknownAccessor(accessor) } }
+        : { data: shown(found.secretId) };
+    },
+  }),
+  route(approleSecretIdAccessorDestroy, { update: destroyAccessor, delete: destroyAccessor }),
+].map((one) => withSubject(one, subject));
 
 /**
  * Returns whether a request concerns local or shared data, which decides whether a performance secondary serves it or forwards

@@ -8,9 +8,8 @@ import type { Migrated } from '../../../base/as-migrated.ts';
 import { displayTime } from '../../../base/as-migrated.ts';
 import { equalConstantTime, utf8 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Route, routes } from '../../../model/logical/context.ts';
+import { deleting, type Route, routes } from '../../../model/logical/context.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 
@@ -70,9 +69,6 @@ export const accessListRoutes: readonly Route[] = [
         },
       };
     },
-    async delete({ view, fields }) {
-      view.delete(ACCESS_LIST + fields.instance_id);
-      return NO_CONTENT;
-    },
+    delete: deleting(({ fields }) => ACCESS_LIST + fields.instance_id),
   })),
 ];

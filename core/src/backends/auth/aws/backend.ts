@@ -9,7 +9,7 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { asLastConfigured } from '../../accounts/recovery.ts';
 import { agendaRows, rootKeyRow } from '../../accounts/storage-keys.ts';
 import { ACCESS_LIST, accessListRoutes } from './access-list.ts';
-import { CERTIFICATES, certificateRoute, certificatesRoute } from './certificates.ts';
+import { CERTIFICATES, certificateRoutes } from './certificates.ts';
 import { CLIENT_CONFIG, clientRoute, rotateRootRoute, rotationJob } from './client-config.ts';
 import { DENY_LIST, decodeTag, denyListRoutes } from './deny-list.ts';
 import { IDENTITY_CONFIG, identityRoute } from './identity-config.ts';
@@ -19,8 +19,8 @@ import { awsAuthRecovery, recoverClient, recoverRole, recoverStsRole } from './r
 import { awsRenewal, awsRenewalCheck, loginOf } from './renewal.ts';
 import { ROLES } from './role.ts';
 import { roleTagRoute } from './role-tag.ts';
-import { roleRoute, rolesRoutes } from './roles.ts';
-import { STS_ROLES, stsRoleRoute, stsRolesRoute } from './sts-roles.ts';
+import { roleRoutes } from './roles.ts';
+import { STS_ROLES, stsRoleRoutes } from './sts-roles.ts';
 import { ACCESS_TIDY, DENY_TIDY, tidyJob, tidyRoutes } from './tidy.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:roles?(?:\/|$)|config\/(?!rotate))/ };
@@ -29,12 +29,9 @@ export const awsAuthRoutes: readonly Route[] = [
   clientRoute,
   rotateRootRoute,
   identityRoute,
-  certificatesRoute,
-  certificateRoute,
-  stsRolesRoute,
-  stsRoleRoute,
-  ...rolesRoutes,
-  roleRoute,
+  ...certificateRoutes,
+  ...stsRoleRoutes,
+  ...roleRoutes,
   roleTagRoute,
   loginRoute,
   ...accessListRoutes,

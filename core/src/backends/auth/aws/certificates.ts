@@ -5,7 +5,7 @@ import { EMPTY, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
 import { latin } from '../../../base/x509/values.ts';
-import { route } from '../../../model/logical/context.ts';
+import { deleting, type Route, route } from '../../../model/logical/context.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -34,33 +34,31 @@ export async function registeredKeys(view: ReadTx, type: DocumentType): Promise<
   return keys;
 }
 
-export const certificatesRoute = route(awsAuthCertificates, { list: namesIn(CERTIFICATES) });
-
-export const certificateRoute = route(
-  awsAuthCertificate,
-  {
-    async read({ view, fields }) {
-      const certificate = await getCertificate(view, fields.cert_name);
-      return certificate ? { data: { aws_public_cert: certificate.pem, type: certificate.type } } : {};
+export const certificateRoutes: readonly Route[] = [
+  route(awsAuthCertificates, { list: namesIn(CERTIFICATES) }),
+  route(
+    awsAuthCertificate,
+    {
+      async read({ view, fields }) {
+        const certificate = await getCertificate(view, fields.cert_name);
+        return certificate ? { data: { aws_public_cert: certificate.pem, type: certificate.type } } : {};
+      },
+      async update({ view, fields }) {
+        const type = fields.type || ((await getCertificate(view, fields.cert_name))?.type ?? 'pkcs7');
+        if (type !== 'pkcs7' && type !== 'identity') throw badRequest(`invalid certificate type "${type}"`);
+        const given = fields.aws_public_cert;
+        if (!given) throw badRequest('missing aws_public_cert');
+        if (given.length > CERTIFICATE_LENGTH_MAX) throw badRequest('aws_public_cert is too large');
+        const pem = given.includes('-----') ? given : latin(fromBase64(given.replace(/\s/g, '')) ?? EMPTY);
+        const certificate: RegisteredCertificate = { pem, type, key: keyOf(pem) };
+        putJson(view, CERTIFICATES + fields.cert_name, certificate);
+        return NO_CONTENT;
+      },
+      delete: deleting(({ fields }) => CERTIFICATES + fields.cert_name),
     },
-    async update({ view, fields }) {
-      const type = fields.type || ((await getCertificate(view, fields.cert_name))?.type ?? 'pkcs7');
-      if (type !== 'pkcs7' && type !== 'identity') throw badRequest(`invalid certificate type "${type}"`);
-      const given = fields.aws_public_cert;
-      if (!given) throw badRequest('missing aws_public_cert');
-      if (given.length > CERTIFICATE_LENGTH_MAX) throw badRequest('aws_public_cert is too large');
-      const pem = given.includes('-----') ? given : latin(fromBase64(given.replace(/\s/g, '')) ?? EMPTY);
-      const certificate: RegisteredCertificate = { pem, type, key: keyOf(pem) };
-      putJson(view, CERTIFICATES + fields.cert_name, certificate);
-      return NO_CONTENT;
-    },
-    async delete({ view, fields }) {
-      view.delete(CERTIFICATES + fields.cert_name);
-      return NO_CONTENT;
-    },
-  },
-  async ({ view, fields }) => (await getCertificate(view, fields.cert_name)) !== undefined,
-);
+    async ({ view, fields }) => (await getCertificate(view, fields.cert_name)) !== undefined,
+  ),
+];
 
 function getCertificate(view: ReadTx, name: string): Promise<RegisteredCertificate | undefined> {
   return getJson<RegisteredCertificate>(view, CERTIFICATES + name);

@@ -5,7 +5,7 @@ import type { Migrated } from '../../../base/as-migrated.ts';
 import { displayTime } from '../../../base/as-migrated.ts';
 import { fromBase64Lines, toBase64Url, utf8 } from '../../../base/bytes.ts';
 import { latin } from '../../../base/x509/values.ts';
-import { type Route, routes } from '../../../model/logical/context.ts';
+import { deleting, type Route, routes } from '../../../model/logical/context.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -58,10 +58,7 @@ export const denyListRoutes: readonly Route[] = [
       putDeniedTag(view, tag, { creationTime, expirationTime: now + lifeMs });
       return NO_CONTENT;
     },
-    async delete({ view, fields }) {
-      view.delete(DENY_LIST + nameOf(decodeTag(fields.role_tag)));
-      return NO_CONTENT;
-    },
+    delete: deleting(({ fields }) => DENY_LIST + nameOf(decodeTag(fields.role_tag))),
   })),
 ];
 

@@ -3,11 +3,11 @@ import { awsAuthRole, awsAuthRoles } from '@holdfast/api/endpoints/aws-auth';
 import { sameJson } from '../../../base/json.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
-import { type Context, type Route, route, routes } from '../../../model/logical/context.ts';
+import { type Context, deleting, type Route, route, routes } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { shownFields } from '../../../model/logical/field-table.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownTokenSettings } from '../old-token-fields.ts';
 import { accountIn, describePrincipal, withAwsErrorContext } from './account.ts';
 import { isWildcard, parseArn } from './arn.ts';
@@ -18,26 +18,24 @@ type Call = Context<typeof awsAuthRole>;
 /** Principal ARNs, and the unique IDs that IAM returned for them. */
 type Resolved = { readonly arns: readonly string[]; readonly ids: readonly string[] };
 
-export const rolesRoutes: readonly Route[] = routes(awsAuthRoles, () => ({ list: lowerCaseNamesIn(ROLES) }));
-
-export const roleRoute = route(
-  awsAuthRole,
-  {
-    read,
-    update: withExternalCall({
-      prepare: async (call: Call) => (await planOf(call)).unresolved ?? [],
-      call: resolve,
-      handle: store,
-      tryLocal: async (call) =>
-        (await planOf(call)).unresolved?.length ? undefined : store(call, { arns: [], ids: [] }),
-    }),
-    async delete({ view, fields }) {
-      view.delete(ROLES + fields.role.toLowerCase());
-      return NO_CONTENT;
+export const roleRoutes: readonly Route[] = [
+  ...routes(awsAuthRoles, () => ({ list: lowerCaseNamesIn(ROLES) })),
+  route(
+    awsAuthRole,
+    {
+      read,
+      update: withExternalCall({
+        prepare: async (call: Call) => (await planOf(call)).unresolved ?? [],
+        call: resolve,
+        handle: store,
+        tryLocal: async (call) =>
+          (await planOf(call)).unresolved?.length ? undefined : store(call, { arns: [], ids: [] }),
+      }),
+      delete: deleting(({ fields }) => ROLES + fields.role.toLowerCase()),
     },
-  },
-  async ({ view, fields }) => (await getRole(view, fields.role)) !== undefined,
-);
+    async ({ view, fields }) => (await getRole(view, fields.role)) !== undefined,
+  ),
+];
 
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, fields.role);

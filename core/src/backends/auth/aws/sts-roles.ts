@@ -1,7 +1,7 @@
 /** auth/<mount>/config/sts: the IAM roles for lookups in other accounts. */
 import { awsAuthStsRole, awsAuthStsRoles } from '@holdfast/api/endpoints/aws-auth';
 import { badRequest } from '../../../base/refusal.ts';
-import { route } from '../../../model/logical/context.ts';
+import { deleting, type Route, route } from '../../../model/logical/context.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -15,31 +15,29 @@ export function getStsRole(view: ReadTx, accountId: string): Promise<StsRole | u
   return getJson<StsRole>(view, STS_ROLES + accountId);
 }
 
-export const stsRolesRoute = route(awsAuthStsRoles, { list: namesIn(STS_ROLES) });
-
-export const stsRoleRoute = route(
-  awsAuthStsRole,
-  {
-    async read({ view, fields }) {
-      const role = await getStsRole(view, fields.account_id);
-      if (role === undefined) return {};
-      return {
-        data: { sts_role: role.arn, ...(role.externalId !== '' && { external_id: role.externalId }) },
-      };
+export const stsRoleRoutes: readonly Route[] = [
+  route(awsAuthStsRoles, { list: namesIn(STS_ROLES) }),
+  route(
+    awsAuthStsRole,
+    {
+      async read({ view, fields }) {
+        const role = await getStsRole(view, fields.account_id);
+        if (role === undefined) return {};
+        return {
+          data: { sts_role: role.arn, ...(role.externalId !== '' && { external_id: role.externalId }) },
+        };
+      },
+      async update({ view, fields }) {
+        const before = await getStsRole(view, fields.account_id);
+        const arn = fields.sts_role ?? before?.arn;
+        if (arn === undefined) throw badRequest('missing sts role');
+        if (arn === '') throw badRequest('sts role cannot be empty');
+        const role: StsRole = { arn, externalId: fields.external_id ?? before?.externalId ?? '' };
+        putJson(view, STS_ROLES + fields.account_id, role);
+        return NO_CONTENT;
+      },
+      delete: deleting(({ fields }) => STS_ROLES + fields.account_id),
     },
-    async update({ view, fields }) {
-      const before = await getStsRole(view, fields.account_id);
-      const arn = fields.sts_role ?? before?.arn;
-      if (arn === undefined) throw badRequest('missing sts role');
-      if (arn === '') throw badRequest('sts role cannot be empty');
-      const role: StsRole = { arn, externalId: fields.external_id ?? before?.externalId ?? '' };
-      putJson(view, STS_ROLES + fields.account_id, role);
-      return NO_CONTENT;
-    },
-    async delete({ view, fields }) {
-      view.delete(STS_ROLES + fields.account_id);
-      return NO_CONTENT;
-    },
-  },
-  async ({ view, fields }) => (await getStsRole(view, fields.account_id)) !== undefined,
-);
+    async ({ view, fields }) => (await getStsRole(view, fields.account_id)) !== undefined,
+  ),
+];

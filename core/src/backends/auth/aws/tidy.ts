@@ -13,7 +13,7 @@ import { paceOf } from '../../../base/pace.ts';
 import { seconds } from '../../../base/time.ts';
 import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
-import { type Context, type Handler, type Route, routes } from '../../../model/logical/context.ts';
+import { type Context, deleting, type Handler, type Route, routes } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { pageOf } from '../../../model/logical/page.ts';
@@ -94,10 +94,7 @@ function settingsHandlers(list: List): Record<'read' | 'update' | 'delete', Hand
       putJson(view, list.settings, settings);
       return NO_CONTENT;
     },
-    async delete({ view }) {
-      view.delete(list.settings);
-      return NO_CONTENT;
-    },
+    delete: deleting(() => list.settings),
   };
 }
 

@@ -11,20 +11,13 @@ import { loginRoute } from './login.ts';
 import { crlPutBack } from './put-back.ts';
 import { certRecovery, recoverGroup, recoverRole, restoreList } from './recovery.ts';
 import { certRenewal, certRenewalCheck, roleOfRenewal } from './renewal.ts';
-import { listRoute, listsRoute } from './revocation-lists.ts';
+import { listRoutes } from './revocation-lists.ts';
 import { ROLES } from './role.ts';
-import { roleRoute, rolesRoute } from './roles.ts';
+import { roleRoutes } from './roles.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:certs|config$)/ };
 
-export const certRoutes: readonly Route[] = [
-  configRoute,
-  rolesRoute,
-  roleRoute,
-  listsRoute,
-  listRoute,
-  loginRoute,
-];
+export const certRoutes: readonly Route[] = [configRoute, ...roleRoutes, ...listRoutes, loginRoute];
 
 const certKeys: KeyTable = keyTable([
   { keys: CONFIG, class: 'setting', path: 'config' },

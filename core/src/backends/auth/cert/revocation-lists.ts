@@ -6,7 +6,7 @@ import { statusForFailedCheck } from '../../../base/outage.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
 import type { RevocationList } from '../../../base/x509/revocation-list.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -16,13 +16,14 @@ import { deleteList, fetchedList, getOrigin, LISTS, parseCrls, putList, serialsO
 
 type Call = Context<typeof certRevocationList>;
 
-export const listsRoute = route(certRevocationLists, { list: lowerCaseNamesIn(LISTS) });
-
-export const listRoute = route(certRevocationList, {
-  read,
-  update: withExternalCall({ prepare: prepareWrite, call: loadAndStore, handle: async () => NO_CONTENT }),
-  delete: remove,
-});
+export const listRoutes: readonly Route[] = [
+  route(certRevocationLists, { list: lowerCaseNamesIn(LISTS) }),
+  route(certRevocationList, {
+    read,
+    update: withExternalCall({ prepare: prepareWrite, call: loadAndStore, handle: async () => NO_CONTENT }),
+    delete: remove,
+  }),
+];
 
 /** The maximum number of serial numbers in a response. */
 const SHOWN_MAX = 10_000;

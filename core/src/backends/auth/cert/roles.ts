@@ -3,11 +3,11 @@ import { certCertificate, certCertificates } from '@holdfast/api/endpoints/cert'
 import { badRequest } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { allowsClients } from '../../../base/x509/chain.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, type Route, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownTokenSettings, tokenSettingsAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import type { TokenParameters } from '../token-parameters.ts';
@@ -24,9 +24,10 @@ import {
 type Call = Context<typeof certCertificate>;
 type Given = Call['fields'];
 
-export const rolesRoute = route(certCertificates, { list: lowerCaseNamesIn(ROLES) });
-
-export const roleRoute = route(certCertificate, { read, update, delete: remove });
+export const roleRoutes: readonly Route[] = [
+  route(certCertificates, { list: lowerCaseNamesIn(ROLES) }),
+  route(certCertificate, { read, update, delete: deleting(({ fields }) => ROLES + roleName(fields.name)) }),
+];
 
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, roleName(fields.name));
@@ -40,11 +41,6 @@ async function update({ view, fields, defaultLeaseTtlMs, maxLeaseTtlMs }: Call):
   putRole(view, name, role);
   const warnings = ttlWarnings(role.token, defaultLeaseTtlMs, maxLeaseTtlMs);
   return warnedWith200(warnings);
-}
-
-async function remove({ view, fields }: Call): Promise<Response> {
-  view.delete(ROLES + roleName(fields.name));
-  return NO_CONTENT;
 }
 
 /** Returns `before` updated with the given fields. Throws Refusal 400 with Vault's message for invalid values. */

@@ -15,14 +15,13 @@ import { authUrlRoute } from './oidc/auth-url.ts';
 import { callbackRoute } from './oidc/callback.ts';
 import { serviceAccountIn } from './provider.ts';
 import { getRole, ROLES } from './role.ts';
-import { roleRoute, rolesRoute } from './roles.ts';
+import { roleRoutes } from './roles.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:role|config$)/ };
 
 export const jwtRoutes: readonly Route[] = [
   configRoute,
-  rolesRoute,
-  roleRoute,
+  ...roleRoutes,
   loginRoute,
   authUrlRoute,
   callbackRoute,

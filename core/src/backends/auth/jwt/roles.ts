@@ -2,10 +2,10 @@
 import { jwtRole, jwtRoles } from '@holdfast/api/endpoints/jwt';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, type Route, route } from '../../../model/logical/context.ts';
 import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownTokenSettings, tokenSettingsAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import { listOf } from './claims.ts';
@@ -13,13 +13,14 @@ import { getRole, putRole, ROLE_FIELDS, ROLES, type Role } from './role.ts';
 
 type Call = Context<typeof jwtRole>;
 
-export const rolesRoute = route(jwtRoles, { list: lowerCaseNamesIn(ROLES) });
-
-export const roleRoute = route(
-  jwtRole,
-  { read, update, delete: remove },
-  async ({ view, fields }) => (await getRole(view, roleName(fields.name))) !== undefined,
-);
+export const roleRoutes: readonly Route[] = [
+  route(jwtRoles, { list: lowerCaseNamesIn(ROLES) }),
+  route(
+    jwtRole,
+    { read, update, delete: deleting(({ fields }) => ROLES + roleName(fields.name)) },
+    async ({ view, fields }) => (await getRole(view, roleName(fields.name))) !== undefined,
+  ),
+];
 
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, roleName(fields.name));
@@ -48,11 +49,6 @@ async function update({ view, fields, maxLeaseTtlMs }: Call): Promise<Response> 
     );
   }
   return warnedWith200(warnings);
-}
-
-async function remove({ view, fields }: Call): Promise<Response> {
-  view.delete(ROLES + roleName(fields.name));
-  return NO_CONTENT;
 }
 
 /** Throws Refusal 400 with Vault's message for a role that cannot work, or that admits everyone. */

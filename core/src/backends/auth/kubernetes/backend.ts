@@ -12,13 +12,13 @@ import { groupsOfNamespace } from './account.ts';
 import { CONFIG, type Config, configRoute } from './config.ts';
 import { loginRoute } from './login.ts';
 import { getRole, ROLES } from './role.ts';
-import { roleRoute, rolesRoute } from './roles.ts';
+import { roleRoutes } from './roles.ts';
 
 const timesByRole = renewalByRole(getRole);
 
 const SERVING: Serving = { inSnapshots: /^(?:role|config$)/ };
 
-export const kubernetesRoutes: readonly Route[] = [configRoute, rolesRoute, roleRoute, loginRoute];
+export const kubernetesRoutes: readonly Route[] = [configRoute, ...roleRoutes, loginRoute];
 
 const recoverConfig = keepingReplaced<Config>({
   credentials: ['reviewerJwt', 'caCert', 'pemKeys'],

@@ -2,10 +2,10 @@
 import { kubernetesRole, kubernetesRoles } from '@holdfast/api/endpoints/kubernetes';
 import { badRequest } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, type Route, route } from '../../../model/logical/context.ts';
 import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { shownTokenSettings, tokenSettingsAfter } from '../old-token-fields.ts';
 import { roleName } from '../role-name.ts';
 import { labelsOf, selectsAll } from './namespace-selector.ts';
@@ -14,13 +14,14 @@ import { getRole, putRole, ROLE_FIELDS, ROLES, type Role } from './role.ts';
 type Call = Context<typeof kubernetesRole>;
 type Given = Call['fields'];
 
-export const rolesRoute = route(kubernetesRoles, { list: lowerCaseNamesIn(ROLES) });
-
-export const roleRoute = route(
-  kubernetesRole,
-  { read, update, delete: remove },
-  async ({ view, fields }) => (await getRole(view, roleName(fields.name))) !== undefined,
-);
+export const roleRoutes: readonly Route[] = [
+  route(kubernetesRoles, { list: lowerCaseNamesIn(ROLES) }),
+  route(
+    kubernetesRole,
+    { read, update, delete: deleting(({ fields }) => ROLES + roleName(fields.name)) },
+    async ({ view, fields }) => (await getRole(view, roleName(fields.name))) !== undefined,
+  ),
+];
 
 async function read({ view, fields }: Call): Promise<Response> {
   const role = await getRole(view, roleName(fields.name));
@@ -42,11 +43,6 @@ async function update({ view, fields, maxLeaseTtlMs }: Call): Promise<Response> 
     warnings.push('"bound_service_account_namespace_selector" names no label, so it admits every namespace');
   }
   return warnedWith200(warnings);
-}
-
-async function remove({ view, fields }: Call): Promise<Response> {
-  view.delete(ROLES + roleName(fields.name));
-  return NO_CONTENT;
 }
 
 /**

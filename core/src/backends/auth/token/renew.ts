@@ -3,6 +3,7 @@ import type { Endpoint } from '@holdfast/api';
 import { tokenRenew, tokenRenewAccessor, tokenRenewSelf } from '@holdfast/api/endpoints/auth-token';
 import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { lowerLimit } from '../../../base/time.ts';
 import { entityOfToken } from '../../../model/identity/entity.ts';
 import { presentGroups, syncExternalGroups } from '../../../model/identity/login.ts';
 import { renewToken, type TokenRenewal } from '../../../model/leases/renew.ts';
@@ -155,13 +156,11 @@ async function timesOfRole(call: Context, entry: TokenEntry): Promise<RenewedTim
   }
   return {
     periodMs: role.periodMs,
-    explicitMaxTtlMs: lesser(entry.askedExplicitMaxTtlMs ?? entry.explicitMaxTtlMs, role.explicitMaxTtlMs),
+    explicitMaxTtlMs: lowerLimit(
+      entry.askedExplicitMaxTtlMs ?? entry.explicitMaxTtlMs,
+      role.explicitMaxTtlMs,
+    ),
   };
-}
-
-/** Returns the lower of two limits, where 0 means unlimited. */
-function lesser(a: number, b: number): number {
-  return a === 0 || b === 0 ? a || b : Math.min(a, b);
 }
 
 export const renewRoutes: readonly Route[] = [

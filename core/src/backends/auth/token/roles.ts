@@ -4,7 +4,7 @@ import { tokenRole, tokenRoles } from '@holdfast/api/endpoints/auth-token';
 import { isTokenRange } from '../../../base/cidr.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { listResponse, pageOf } from '../../../model/logical/page.ts';
@@ -94,9 +94,11 @@ function maxTtlWarning(explicitMaxTtlMs: number, maxLeaseTtlMs: number): readonl
   ];
 }
 
-export const rolesRoute = route(tokenRoles, { list });
-export const roleRoute = route(
-  tokenRole,
-  { read, update: write, delete: remove },
-  async (call) => (await getRole(call.tx, call.fields.role_name)) !== undefined,
-);
+export const roleRoutes: readonly Route[] = [
+  route(tokenRoles, { list }),
+  route(
+    tokenRole,
+    { read, update: write, delete: remove },
+    async (call) => (await getRole(call.tx, call.fields.role_name)) !== undefined,
+  ),
+];

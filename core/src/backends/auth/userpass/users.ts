@@ -6,7 +6,7 @@ import {
   userpassUsers,
 } from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
@@ -32,7 +32,11 @@ export const usersRoute = route(userpassUsers, { list: lowerCaseNamesIn(USERS) }
 
 export const userRoute = route(
   userpassUser,
-  { read, update: withExternalCall({ prepare: prepareWrite, call: hashOf, handle: update }), delete: remove },
+  {
+    read,
+    update: withExternalCall({ prepare: prepareWrite, call: hashOf, handle: update }),
+    delete: deleting(({ fields }) => USERS + userName(fields.username)),
+  },
   async ({ view, fields }) => (await getUser(view, userName(fields.username))) !== undefined,
 );
 
@@ -68,11 +72,6 @@ async function update({ view, fields, env }: Call, hash: string | undefined): Pr
     legacy: oldNamesAfter(before?.legacy ?? [], fields),
   });
   return passwordSetResponse(fields.password);
-}
-
-async function remove({ view, fields }: Call): Promise<Response> {
-  view.delete(USERS + userName(fields.username));
-  return NO_CONTENT;
 }
 
 async function userOf(view: ReadTx, username: string): Promise<User> {

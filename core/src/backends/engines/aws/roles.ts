@@ -2,11 +2,11 @@
 
 import { awsRole, awsRoles } from '@holdfast/api/endpoints/aws';
 import { badRequest, errorList, notFound } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { shownFields } from '../../../model/logical/field-table.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import { checkName, checkSize } from './entry.ts';
 import { prepareSearch } from './lost-users.ts';
@@ -93,9 +93,6 @@ export const roleRoutes = [
   route(awsRole, {
     read,
     update,
-    async delete({ view, fields }) {
-      view.delete(ROLES + fields.name);
-      return NO_CONTENT;
-    },
+    delete: deleting(({ fields }) => ROLES + fields.name),
   }),
 ];

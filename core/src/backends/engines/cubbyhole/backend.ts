@@ -4,14 +4,14 @@ import { cubbyholeSecret } from '@holdfast/api/endpoints/cubbyhole';
 import { badRequest, notFound, permissionDenied } from '../../../base/refusal.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
-import { listResponse } from '../../../model/logical/page.ts';
+import { listResponse, pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { ALL_PATHS, type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { cubbyholePrefix } from '../../../model/tokens/keys.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { encodeDocument, getDocument, listPrefix, pageOf, refuseFolder } from '../document.ts';
+import { encodeDocument, getDocument, listPrefix, refuseFolder } from '../document.ts';
 import { cubbyholeKeys } from './storage-keys.ts';
 
 const SERVING: Serving = {

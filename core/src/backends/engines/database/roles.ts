@@ -2,11 +2,11 @@
 
 import { databaseRole, databaseRoles } from '@holdfast/api/endpoints/database';
 import { badRequest, notFound } from '../../../base/refusal.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { namesIn } from '../../../model/logical/page.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
 import { seconds } from '../../accounts/schedule.ts';
@@ -60,16 +60,11 @@ async function read({ view, fields }: Call): Promise<Response> {
   return { data: { ...shownFields(ROLE_FIELDS, role, seconds), ...shownCredential(role.credential) } };
 }
 
-async function remove({ view, fields }: Call): Promise<Response> {
-  view.delete(ROLES + fields.name);
-  return NO_CONTENT;
-}
-
 export const roleRoutes = [
   route(databaseRoles, { list: namesIn(ROLES) }),
   route(
     databaseRole,
-    { read, update, delete: remove },
+    { read, update, delete: deleting(({ fields }) => ROLES + fields.name) },
     async ({ view, fields }) => (await getRole(view, fields.name)) !== undefined,
   ),
 ];

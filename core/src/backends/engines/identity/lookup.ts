@@ -9,7 +9,7 @@ import { shownEntity, shownGroup } from './shown.ts';
 
 export const lookupEntityRoute = route(identityLookupEntity, {
   update: async ({ tx, env, fields }) => {
-    const entity = await findBy(criterion(fields), {
+    const entity = await findBy(fields, {
       id: (id) => getEntity(tx, id),
       name: (name) => entityByName(tx, name),
       aliasId: (id) => entityByAliasId(tx, id),
@@ -21,7 +21,7 @@ export const lookupEntityRoute = route(identityLookupEntity, {
 
 export const lookupGroupRoute = route(identityLookupGroup, {
   update: async ({ tx, env, fields }) => {
-    const group = await findBy(criterion(fields), {
+    const group = await findBy(fields, {
       id: (id) => getGroup(tx, id, paceOf(env)),
       name: (name) => groupByName(tx, name, paceOf(env)),
       aliasId: (id) => groupByAliasId(tx, id),
@@ -31,12 +31,12 @@ export const lookupGroupRoute = route(identityLookupGroup, {
   },
 });
 
-type Criterion =
-  | { readonly by: 'id' | 'name' | 'aliasId'; readonly value: string }
-  | { readonly by: 'factors'; readonly accessor: string; readonly name: string };
+type Finders<T> = Readonly<
+  Record<'id' | 'name' | 'aliasId', (value: string) => T> & { factors: (accessor: string, name: string) => T }
+>;
 
-/** Returns the request's lookup criterion. Throws Refusal 400 unless there is exactly one. */
-function criterion(fields: Context<typeof identityLookupEntity>['fields']): Criterion {
+/** Calls the finder for the request's lookup criterion. Throws Refusal 400 unless there is exactly one. */
+function findBy<T>(fields: Context<typeof identityLookupEntity>['fields'], finders: Finders<T>): T {
   const { alias_name: name, alias_mount_accessor: accessor } = fields;
   const single = (
     [
@@ -49,21 +49,10 @@ function criterion(fields: Context<typeof identityLookupEntity>['fields']): Crit
   const count = single.length + (byAlias ? 1 : 0);
   if (count > 1) throw badRequest('query parameter conflict; please supply distinct set of query parameters');
   const [first] = single;
-  if (first !== undefined) return first;
+  if (first !== undefined) return finders[first.by](first.value);
   if (!byAlias) throw badRequest('query parameter not supplied');
   if (name === undefined || accessor === undefined) {
     throw badRequest("both 'alias_name' and 'alias_mount_accessor' needs to be set");
   }
-  return { by: 'factors', accessor, name };
-}
-
-function findBy<T>(
-  criterion: Criterion,
-  finders: {
-    readonly [way in 'id' | 'name' | 'aliasId']: (value: string) => Promise<T | undefined>;
-  } & { readonly factors: (accessor: string, name: string) => Promise<T | undefined> },
-): Promise<T | undefined> {
-  return criterion.by === 'factors'
-    ? finders.factors(criterion.accessor, criterion.name)
-    : finders[criterion.by](criterion.value);
+  return finders.factors(accessor, name);
 }

@@ -13,7 +13,7 @@ import { entityMergeRoute } from './entity-merge.ts';
 import { groupIdRoute, groupIdsRoute, groupNameRoute, groupNamesRoute, groupRoute } from './group.ts';
 import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
 import { lookupEntityRoute, lookupGroupRoute } from './lookup.ts';
-import { mfaEnforcementRoute, mfaEnforcementsRoute } from './mfa/enforcement.ts';
+import { enforcementRoutes } from './mfa/enforcement.ts';
 import { enrollmentRoutes } from './mfa/enrollment.ts';
 import { methodRoutes } from './mfa/method.ts';
 import { oidcConfigRoute } from './oidc/config.ts';
@@ -23,26 +23,6 @@ import { providerRoutes } from './oidc/provider/routes.ts';
 import { oidcRoleRoute, oidcRolesRoute } from './oidc/role.ts';
 import { oidcTokenRoute } from './oidc/token.ts';
 import { oidcConfigurationRoute, oidcPublicKeysRoute } from './oidc/well-known.ts';
-
-const mfaRoutes: readonly Route[] = [
-  mfaEnforcementRoute,
-  mfaEnforcementsRoute,
-  ...enrollmentRoutes,
-  ...methodRoutes,
-];
-
-const oidcRoutes: readonly Route[] = [
-  oidcConfigRoute,
-  oidcConfigurationRoute,
-  oidcIntrospectRoute,
-  oidcKeyRotateRoute,
-  oidcKeyRoute,
-  oidcKeysRoute,
-  oidcPublicKeysRoute,
-  oidcRoleRoute,
-  oidcRolesRoute,
-  oidcTokenRoute,
-];
 
 export const identityRoutes: readonly Route[] = [
   entityAliasIdRoute,
@@ -65,8 +45,19 @@ export const identityRoutes: readonly Route[] = [
   groupRoute,
   lookupEntityRoute,
   lookupGroupRoute,
-  ...mfaRoutes,
+  ...enforcementRoutes,
+  ...enrollmentRoutes,
+  ...methodRoutes,
   ...oldAliasRoutes,
-  ...oidcRoutes,
+  oidcConfigRoute,
+  oidcConfigurationRoute,
+  oidcIntrospectRoute,
+  oidcKeyRotateRoute,
+  oidcKeyRoute,
+  oidcKeysRoute,
+  oidcPublicKeysRoute,
+  oidcRoleRoute,
+  oidcRolesRoute,
+  oidcTokenRoute,
   ...providerRoutes,
 ];

@@ -3,10 +3,10 @@
 import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { parseDuration, seconds } from '../../../base/time.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
-import { listResponse } from '../../../model/logical/page.ts';
+import { type Context, deleting, route } from '../../../model/logical/context.ts';
+import { listResponse, pageOf } from '../../../model/logical/page.ts';
 import { isScan, type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { encodeDocument, getDocument, listPrefix, pageOf, refuseFolder } from '../document.ts';
+import { encodeDocument, getDocument, listPrefix, refuseFolder } from '../document.ts';
 import { scanSecrets } from '../scan.ts';
 
 /** Storage prefix of version 1 documents within the mount's view. */
@@ -36,11 +36,6 @@ async function write({ env, view, fields, request }: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-async function remove({ view, fields }: Call): Promise<Response> {
-  view.delete(V1_PREFIX + fields.path);
-  return NO_CONTENT;
-}
-
 async function list(call: Call): Promise<Response> {
   const { view, fields, request } = call;
   if (isScan(request)) return scanSecrets(call, { areas: [V1_PREFIX] });
@@ -49,6 +44,6 @@ async function list(call: Call): Promise<Response> {
 
 export const kvV1SecretRoute = route(
   kvV1Secret,
-  { read, update: write, delete: remove, list },
+  { read, update: write, delete: deleting(({ fields }) => V1_PREFIX + fields.path), list },
   async ({ view, fields }) => (await view.get(V1_PREFIX + fields.path)) !== undefined,
 );

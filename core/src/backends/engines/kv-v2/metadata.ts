@@ -8,11 +8,11 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { laterFields } from '../../../model/logical/later-fields.ts';
-import { listResponse } from '../../../model/logical/page.ts';
+import { listResponse, pageOf } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { scanAccess } from '../../../model/logical/scan-access.ts';
-import { listPrefix, pageOf, refuseFolder } from '../document.ts';
+import { listPrefix, refuseFolder } from '../document.ts';
 import { scanSecrets } from '../scan.ts';
 import { checkMetadataVersion } from './check-and-set.ts';
 import {

@@ -3,6 +3,8 @@
  * more. To list a folder, a caller needs the list capability and must know the folder's name: from listing its parent, from its own
  * policies, or because it typed the name.
  */
+
+import { partitionPoint } from '../../../base/binary-search.ts';
 import { foldersAbove } from '../../../base/folders.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
@@ -25,13 +27,8 @@ export function namedBy(acl: Acl): (folder: string) => boolean {
   const { exact_paths, glob_paths } = acl.resultant();
   const paths = [...Object.keys(exact_paths), ...Object.keys(glob_paths)].map((path) => `${path}/`).sort();
   return (folder) => {
-    let [low, high] = [0, paths.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((paths[middle] ?? '') < folder) low = middle + 1;
-      else high = middle;
-    }
-    return paths[low]?.startsWith(folder) === true;
+    const at = partitionPoint(paths, (path) => path < folder);
+    return paths[at]?.startsWith(folder) === true;
   };
 }
 

@@ -5,11 +5,11 @@ import { isCidr } from '../../../base/cidr.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
 import { tryParseJson } from '../../../base/json.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
-import { type Route, routes } from '../../../model/logical/context.ts';
+import { deleting, type Route, routes } from '../../../model/logical/context.ts';
 import { isNewNameTooLong } from '../../../model/logical/new-name.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
-import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { allowedOtherNames } from './allowed-names.ts';
 import { findIssuer, getCatalog } from './catalog.ts';
@@ -29,7 +29,12 @@ import { type Call, NAME_LENGTH_MAX, shownSettings, warningsOf, withRequested } 
 
 export const roleRoutes: readonly Route[] = [
   ...routes(pkiRoles, () => ({ list: namesIn(ROLE_PREFIX) })),
-  ...routes(pkiRole, () => ({ read, update: (call) => write(call, defaultRole()), patch, delete: remove })),
+  ...routes(pkiRole, () => ({
+    read,
+    update: (call) => write(call, defaultRole()),
+    patch,
+    delete: deleting(({ fields }) => ROLE_PREFIX + fields.name),
+  })),
 ];
 
 type RoleCall = Call<typeof pkiRole>;
@@ -42,11 +47,6 @@ async function read({ view, fields }: RoleCall): Promise<Response> {
   const role = await getRole(view, fields.name);
   if (role === undefined) throw notFound();
   return { data: shown(role) };
-}
-
-async function remove({ view, fields }: RoleCall): Promise<Response> {
-  view.delete(ROLE_PREFIX + fields.name);
-  return NO_CONTENT;
 }
 
 async function patch(call: RoleCall): Promise<Response> {

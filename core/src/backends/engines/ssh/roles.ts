@@ -3,7 +3,7 @@ import { sshRole, sshRoles, sshZeroAddress } from '@holdfast/api/endpoints/ssh';
 import type { Env } from '../../../base/env.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { route } from '../../../model/logical/context.ts';
+import { deleting, route } from '../../../model/logical/context.ts';
 import { type Page, pageOf } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -70,8 +70,5 @@ export const zeroAddressRoute = route(sshZeroAddress, {
     putJson(view, ZERO_ADDRESS, roles);
     return NO_CONTENT;
   },
-  async delete({ view }) {
-    view.delete(ZERO_ADDRESS);
-    return NO_CONTENT;
-  },
+  delete: deleting(() => ZERO_ADDRESS),
 });

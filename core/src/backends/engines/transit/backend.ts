@@ -9,14 +9,14 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { autoRotation } from './auto-rotate.ts';
 import { backupRoutes } from './backup.ts';
 import { cacheConfigRoute } from './cache-config.ts';
-import { keyCsrRoute, keySetCertificateRoute } from './certificates.ts';
+import { certificateRoutes } from './certificates.ts';
 import { keyConfigRoute } from './config.ts';
 import { configKeysRoute } from './config-keys.ts';
 import { datakeyRoute } from './datakey.ts';
 import { decryptRoute } from './decrypt.ts';
 import { encryptRoute } from './encrypt.ts';
-import { byokExportRoute, byokExportVersionRoute, exportRoute, exportVersionRoute } from './export.ts';
-import { hmacAlgorithmRoute, hmacRoute } from './hmac.ts';
+import { exportRoutes } from './export.ts';
+import { hmacRoutes } from './hmac.ts';
 import { keyImportRoute, keyImportVersionRoute } from './import.ts';
 import { KEYS } from './key.ts';
 import { keyRoute, keySoftDeleteRestoreRoute, keySoftDeleteRoute, keysRoute, keyTrimRoute } from './keys.ts';
@@ -24,7 +24,7 @@ import { transitPutBack } from './put-back.ts';
 import { recoverKey, restoreKey, transitRecovery } from './recovery.ts';
 import { rewrapRoute } from './rewrap.ts';
 import { keyRotateRoute } from './rotate.ts';
-import { signAlgorithmRoute, signRoute, verifyAlgorithmRoute, verifyRoute } from './sign.ts';
+import { signRoutes } from './sign.ts';
 import { toolRoutes } from './tools.ts';
 import { wrappingKeyRoute } from './wrapping-key.ts';
 
@@ -56,23 +56,15 @@ const transitRoutes: readonly Route[] = [
   keySoftDeleteRestoreRoute,
   keyImportRoute,
   keyImportVersionRoute,
-  keyCsrRoute,
-  keySetCertificateRoute,
+  ...certificateRoutes,
   wrappingKeyRoute,
   encryptRoute,
   decryptRoute,
   rewrapRoute,
   datakeyRoute,
-  hmacRoute,
-  hmacAlgorithmRoute,
-  signRoute,
-  signAlgorithmRoute,
-  verifyRoute,
-  verifyAlgorithmRoute,
-  exportRoute,
-  exportVersionRoute,
-  byokExportRoute,
-  byokExportVersionRoute,
+  ...hmacRoutes,
+  ...signRoutes,
+  ...exportRoutes,
   ...backupRoutes,
   configKeysRoute,
   cacheConfigRoute,

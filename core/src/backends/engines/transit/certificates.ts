@@ -6,15 +6,17 @@ import { BIT_STRING, CONTEXT_0, element, INTEGER, readElement, SEQUENCE } from '
 import type { Env } from '../../../base/env.ts';
 import type { Key as KeyPair, SignatureScheme } from '../../../base/keys.ts';
 import { pem, pemBlocks } from '../../../base/x509/pem.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { internalError, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, putVersion, requireKey } from './key.ts';
 import { keyOperation, type Work } from './key-operation.ts';
 import { KEY_TYPES } from './key-type.ts';
 
-export const keyCsrRoute = route(transitKeyCsr, { update: keyOperation(requestCertificate) });
-export const keySetCertificateRoute = route(transitKeySetCertificate, { update: setCertificate });
+export const certificateRoutes: readonly Route[] = [
+  route(transitKeyCsr, { update: keyOperation(requestCertificate) }),
+  route(transitKeySetCertificate, { update: setCertificate }),
+];
 
 /** Returns the key version that a certificate is for. */
 async function certifiedKey(

@@ -44,7 +44,8 @@ function associatedData(item: Item, key: Key, index: number): Bytes {
   throw internalError(`unable to get associated_data/additional_data from factory[0]: ${found.text}`);
 }
 
-function versionOf({ key, versions }: Ring, number: number): KeyVersion {
+/** Returns a version that may still decrypt or verify. */
+export function versionOf({ key, versions }: Ring, number: number): KeyVersion {
   const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
   if (version === undefined) throw userError('no such key version');
   return version;

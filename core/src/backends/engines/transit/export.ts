@@ -9,7 +9,7 @@ import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import type { PemForm } from '../../../base/keys.ts';
 import { certificateChain } from '../../../base/x509/pem.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { internalError, userError } from './failure.ts';
 import { ed25519Point } from './generate-version.ts';
@@ -47,9 +47,6 @@ async function exportKey({ env, view, fields }: Call): Promise<Response> {
   const keys = await shownVersions(env, versions, (version) => exported(env, key, version, part, format));
   return { data: { name: key.name, type: key.type, keys } };
 }
-
-export const exportRoute = route(transitExport, { read: exportKey });
-export const exportVersionRoute = route(transitExportVersion, { read: exportKey });
 
 function checkPart(key: Key, part: Part): void {
   const { encrypts, signs } = KEY_TYPES[key.type];
@@ -162,5 +159,9 @@ async function byokExport({ env, view, fields }: ByokCall): Promise<Response> {
   return { data: { name: source.name, type: source.type, keys } };
 }
 
-export const byokExportRoute = route(transitByokExport, { read: byokExport });
-export const byokExportVersionRoute = route(transitByokExportVersion, { read: byokExport });
+export const exportRoutes: readonly Route[] = [
+  route(transitExport, { read: exportKey }),
+  route(transitExportVersion, { read: exportKey }),
+  route(transitByokExport, { read: byokExport }),
+  route(transitByokExportVersion, { read: byokExport }),
+];

@@ -2,13 +2,13 @@
 import { transitHmac, transitHmacAlgorithm } from '@holdfast/api/endpoints/transit';
 import { type Bytes, EMPTY, equalConstantTime, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { HashAlgorithm } from '../../../base/keys.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { base64Bytes } from './base64.ts';
 import { attempt, type Item, inSteps, isLarge, itemsResponse, single, textItems } from './batch.ts';
-import { PREFIX, versioned, versionsNamed } from './cipher.ts';
+import { PREFIX, type Ring, versioned, versionOf, versionsNamed } from './cipher.ts';
 import { ItemFailure, userError } from './failure.ts';
-import { getVersions, type Key, type KeyVersion, requireKey, type Versions } from './key.ts';
+import { getVersions, type Key, type KeyVersion, requireKey } from './key.ts';
 import { keyOperation, type Work } from './key-operation.ts';
 import { withRecovered } from './recovered.ts';
 import { inputOf, isHash } from './signature.ts';
@@ -18,7 +18,7 @@ type Call = Context<typeof transitHmac> | Context<typeof transitHmacAlgorithm>;
 async function hmac({ env, view, fields }: Call): Promise<Work> {
   const key = await requireKey(view, fields.name, 'encryption key not found');
   const number = hmacVersion(key, fields.key_version);
-  const secret = secretOf(usable(key, await getVersions(view, key.name, [number]), number));
+  const secret = secretOf(versionOf({ key, versions: await getVersions(view, key.name, [number]) }, number));
   const hash = hashNamed(fields.urlalgorithm || fields.algorithm, (name) => `unsupported algorithm ${name}`);
   const isBatch = fields.batch_input !== undefined;
   if (!isBatch && fields.input === undefined) throw userError('missing input for HMAC');
@@ -40,8 +40,10 @@ async function hmac({ env, view, fields }: Call): Promise<Work> {
   };
 }
 
-export const hmacRoute = route(transitHmac, { update: keyOperation(hmac) });
-export const hmacAlgorithmRoute = route(transitHmacAlgorithm, { update: keyOperation(hmac) });
+export const hmacRoutes: readonly Route[] = [
+  route(transitHmac, { update: keyOperation(hmac) }),
+  route(transitHmacAlgorithm, { update: keyOperation(hmac) }),
+];
 
 /** Returns the key version to compute HMACs with. */
 function hmacVersion(key: Key, requested: number): number {
@@ -54,12 +56,6 @@ function hmacVersion(key: Key, requested: number): number {
     throw userError(`key version does not exist; latest key version is ${key.latestVersion}`);
   }
   return requested;
-}
-
-function usable(key: Key, versions: Versions, number: number): KeyVersion {
-  const version = number < key.minDecryptionVersion ? undefined : versions.get(number);
-  if (version === undefined) throw userError('no such key version');
-  return version;
 }
 
 function secretOf(version: KeyVersion): Bytes {
@@ -110,7 +106,7 @@ export async function verifyHmacs(
     async respond(env, signal) {
       const results = await inSteps(env, items, signal, (step) =>
         withRecovered({ key, versions }, step, 'hmac', isValid, async (ring, some) => {
-          const parsedHmacs = some.map((item) => attempt(() => parseHmac(ring.key, ring.versions, item)));
+          const parsedHmacs = some.map((item) => attempt(() => parseHmac(ring, item)));
           const inputs = parsedHmacs.map((parsed) => (parsed instanceof ItemFailure ? parsed : parsed.input));
           const macs = await macsOf(env, hash, inputs, (i) => (parsedHmacs[i] as ParsedHmac).secret);
           return macs.map((mac, i) => {
@@ -131,7 +127,8 @@ export function isValid(result: { readonly valid?: boolean } | ItemFailure): boo
   return !(result instanceof ItemFailure) && result.valid === true;
 }
 
-function parseHmac(key: Key, versions: Versions, item: Item): ParsedHmac {
+function parseHmac(ring: Ring, item: Item): ParsedHmac {
+  const { key } = ring;
   const input = inputOf(item);
   const text = item.texts['hmac'];
   if (text === undefined) throw userError('missing hmac');
@@ -145,5 +142,5 @@ function parseHmac(key: Key, versions: Versions, item: Item): ParsedHmac {
   if (number < key.minDecryptionVersion) {
     throw userError('cannot verify HMAC: version is too old (disallowed by policy)');
   }
-  return { mac, secret: secretOf(usable(key, versions, number)), input };
+  return { mac, secret: secretOf(versionOf(ring, number)), input };
 }

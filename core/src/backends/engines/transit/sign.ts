@@ -5,7 +5,7 @@ import {
   transitVerify,
   transitVerifyAlgorithm,
 } from '@holdfast/api/endpoints/transit';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import {
   attemptAll,
   type Item,
@@ -51,9 +51,6 @@ async function sign({ env, view, fields }: Call): Promise<Work> {
     },
   };
 }
-
-export const signRoute = route(transitSign, { update: keyOperation(sign) });
-export const signAlgorithmRoute = route(transitSignAlgorithm, { update: keyOperation(sign) });
 
 // <mount>/verify/{name}: signatures and HMACs, with the hash in the path or not.
 
@@ -110,5 +107,9 @@ function verifiedFieldOf(items: readonly Item[], isBatch: boolean): 'signature' 
   return verifiedField;
 }
 
-export const verifyRoute = route(transitVerify, { update: keyOperation(verify) });
-export const verifyAlgorithmRoute = route(transitVerifyAlgorithm, { update: keyOperation(verify) });
+export const signRoutes: readonly Route[] = [
+  route(transitSign, { update: keyOperation(sign) }),
+  route(transitSignAlgorithm, { update: keyOperation(sign) }),
+  route(transitVerify, { update: keyOperation(verify) }),
+  route(transitVerifyAlgorithm, { update: keyOperation(verify) }),
+];

@@ -13,7 +13,7 @@ import {
   putEnforcement,
 } from '../../../../model/identity/mfa/enforcements.ts';
 import { usableMethod } from '../../../../model/identity/mfa/methods.ts';
-import { type Context, route, withSubject } from '../../../../model/logical/context.ts';
+import { type Context, type Route, route, withSubject } from '../../../../model/logical/context.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { SHARED_SUBJECT, unknownMount } from '../../../../model/logical/subject.ts';
 import { EXTERNAL } from '../../../../model/mounts/external-plugins.ts';
@@ -43,14 +43,6 @@ const NO_LISTS = { methodIds: [], accessors: [], types: [], groupIds: [], entity
 const NO_TARGET =
   'One of auth_method_accessors, auth_method_types, identity_group_ids, identity_entity_ids must be specified';
 
-export const mfaEnforcementsRoute = route(mfaEnforcements, {
-  async list({ tx }) {
-    const all = await allEnforcements(tx);
-    const infos = Object.fromEntries(all.map((one) => [one.name, shown(tx, one)]));
-    return { data: { keys: all.map(({ name }) => name), key_info: infos } };
-  },
-});
-
 const enforcementRoute = route(mfaEnforcement, {
   async read({ tx, fields }) {
     const enforcement = await enforcementByName(tx, fields.name);
@@ -63,18 +55,27 @@ const enforcementRoute = route(mfaEnforcement, {
   },
 });
 
-/**
- * The route of one enforcement. Only a performance secondary knows its local mounts, so it validates the auth mounts in a write
- * before it forwards the write to the primary.
- */
-export const mfaEnforcementRoute = withSubject(enforcementRoute, async (call: Call) => {
-  const { tx, request, fields } = call;
-  if (request.operation === 'update' && request.forwarded === undefined) {
-    const before = await enforcementByName(tx, fields.name);
-    for (const list of LISTS.filter(isOfMounts)) await checkItems(call, list, before?.[list[0]]);
-  }
-  return SHARED_SUBJECT;
-});
+export const enforcementRoutes: readonly Route[] = [
+  route(mfaEnforcements, {
+    async list({ tx }) {
+      const all = await allEnforcements(tx);
+      const infos = Object.fromEntries(all.map((one) => [one.name, shown(tx, one)]));
+      return { data: { keys: all.map(({ name }) => name), key_info: infos } };
+    },
+  }),
+  /**
+   * The route of one enforcement. Only a performance secondary knows its local mounts, so it validates the auth mounts in a write
+   * before it forwards the write to the primary.
+   */
+  withSubject(enforcementRoute, async (call: Call) => {
+    const { tx, request, fields } = call;
+    if (request.operation === 'update' && request.forwarded === undefined) {
+      const before = await enforcementByName(tx, fields.name);
+      for (const list of LISTS.filter(isOfMounts)) await checkItems(call, list, before?.[list[0]]);
+    }
+    return SHARED_SUBJECT;
+  }),
+];
 
 /** Creates or updates an enforcement. An imported one keeps its ID, and may refer to items that do not exist here yet. */
 export async function writeEnforcement(call: Call, importedId?: string): Promise<Response> {

@@ -4,10 +4,10 @@ import { ldapRole } from '@holdfast/api/endpoints/ldap';
 import { utf8 } from '../../../../base/bytes.ts';
 import type { Env } from '../../../../base/env.ts';
 import { badRequest } from '../../../../base/refusal.ts';
-import { type Context, route } from '../../../../model/logical/context.ts';
+import { type Context, deleting, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { shownFields, withGiven } from '../../../../model/logical/field-table.ts';
-import { NO_CONTENT, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
+import { type Response, warnedWith200 } from '../../../../model/logical/request.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
 import { nameOf, templateWarnings } from '../../../accounts/names/mark.ts';
 import { seconds } from '../../../accounts/schedule.ts';
@@ -57,13 +57,8 @@ async function read(call: Call): Promise<Response> {
   return role === undefined ? {} : { data: shownFields(ROLE_FIELDS, role, seconds) };
 }
 
-async function remove(call: Call): Promise<Response> {
-  call.view.delete(ROLES + nameIn(call));
-  return NO_CONTENT;
-}
-
 export const roleRoute = route(
   ldapRole,
-  { read, update, delete: remove, list: listBelow(ROLES) },
+  { read, update, delete: deleting((call) => ROLES + nameIn(call)), list: listBelow(ROLES) },
   existsBelow(ROLES),
 );

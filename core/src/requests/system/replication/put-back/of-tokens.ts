@@ -5,6 +5,7 @@
 
 import { takeoverBy } from '../../../../backends/accounts/found-users.ts';
 import { LOCKS, type Lock } from '../../../../backends/auth/lockout/locks.ts';
+import { foldersAbove } from '../../../../base/folders.ts';
 import { namespacePath } from '../../../../base/namespace.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { type LeaseRow, putSecretLease, type SecretLease } from '../../../../model/leases/lease.ts';
@@ -164,7 +165,7 @@ async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promis
 /** Whether a client has revoked the lease on this cluster. `yes` only for a request that would have revoked it, had it been here. */
 async function wasRevoked(at: PutBackContext, { id, namespace }: SecretLease): ReturnType<typeof wasEnded> {
   const own = namespacePath(namespace);
-  const ancestors = ['', ...foldersOf(own)];
+  const ancestors = foldersAbove(own);
   const results = new Set<string>();
   // The ID may be relative to any ancestor, and an ancestor accepts the revocation of an unknown ID too.
   for (const asked of ancestors)
@@ -172,14 +173,10 @@ async function wasRevoked(at: PutBackContext, { id, namespace }: SecretLease): R
       const ended = await wasEnded(at, endedLease(asked, 'id', id.slice(from.length)));
       results.add(ended === 'yes' && asked !== own ? 'perhaps' : ended);
     }
-  for (const prefix of foldersOf(`${id.slice(own.length)}/`)) {
+  for (const prefix of foldersAbove(`${id.slice(own.length)}/`).slice(1)) {
     const ended = await wasEnded(at, endedLease(own, 'prefix', prefix));
     // If the point of divergence is unknown, the lease may be newer than the revocation.
     results.add(ended === 'yes' && at.fork === undefined ? 'perhaps' : ended);
   }
   return results.has('yes') ? 'yes' : results.has('perhaps') ? 'perhaps' : 'no';
-}
-
-function foldersOf(path: string): readonly string[] {
-  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
 }

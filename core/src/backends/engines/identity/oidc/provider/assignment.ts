@@ -4,7 +4,7 @@ import {
   identityOidcAssignments,
 } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { badRequest } from '../../../../../base/refusal.ts';
-import { route } from '../../../../../model/logical/context.ts';
+import { type Route, route } from '../../../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../../../model/logical/request.ts';
 import type { TemplateIdentity } from '../../../../../model/policy/template.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
@@ -12,42 +12,45 @@ import type { ReadTx } from '../../../../../storage/barrier/store.ts';
 import { checkUnused } from '../named-key.ts';
 import { ALLOW_ALL, type Assignment, asSet, assignments, type Client, clients } from './entries.ts';
 
-export const assignmentsRoute = route(identityOidcAssignments, {
-  list: async ({ tx }) => ({ data: { keys: await assignments.names(tx) } }),
-});
-
-export const assignmentRoute = route(
-  identityOidcAssignment,
-  {
-    read: async ({ tx, fields }) => {
-      const found = await assignments.get(tx, fields.name);
-      return found === undefined ? {} : { data: { entity_ids: found.entityIds, group_ids: found.groupIds } };
+export const assignmentRoutes: readonly Route[] = [
+  route(identityOidcAssignments, {
+    list: async ({ tx }) => ({ data: { keys: await assignments.names(tx) } }),
+  }),
+  route(
+    identityOidcAssignment,
+    {
+      read: async ({ tx, fields }) => {
+        const found = await assignments.get(tx, fields.name);
+        return found === undefined
+          ? {}
+          : { data: { entity_ids: found.entityIds, group_ids: found.groupIds } };
+      },
+      update: async ({ tx, fields }) => {
+        const { name } = fields;
+        if (name === ALLOW_ALL) throw badRequest(`modification of assignment "${name}" not allowed`);
+        const before = await assignments.get(tx, name);
+        putJson(tx, assignments.prefix + name, {
+          entityIds: ids(fields.entity_ids ?? before?.entityIds),
+          groupIds: ids(fields.group_ids ?? before?.groupIds),
+        } satisfies Assignment);
+        return NO_CONTENT;
+      },
+      delete: async ({ tx, env, fields: { name } }) => {
+        if (name === ALLOW_ALL) throw badRequest(`deletion of assignment "${name}" not allowed`);
+        const users = (await clients.all(tx, env)).filter(([, client]) => client.assignments.includes(name));
+        checkUnused(
+          'assignment',
+          name,
+          'client',
+          users.map(([user]) => user),
+        );
+        tx.delete(assignments.prefix + name);
+        return NO_CONTENT;
+      },
     },
-    update: async ({ tx, fields }) => {
-      const { name } = fields;
-      if (name === ALLOW_ALL) throw badRequest(`modification of assignment "${name}" not allowed`);
-      const before = await assignments.get(tx, name);
-      putJson(tx, assignments.prefix + name, {
-        entityIds: ids(fields.entity_ids ?? before?.entityIds),
-        groupIds: ids(fields.group_ids ?? before?.groupIds),
-      } satisfies Assignment);
-      return NO_CONTENT;
-    },
-    delete: async ({ tx, env, fields: { name } }) => {
-      if (name === ALLOW_ALL) throw badRequest(`deletion of assignment "${name}" not allowed`);
-      const users = (await clients.all(tx, env)).filter(([, client]) => client.assignments.includes(name));
-      checkUnused(
-        'assignment',
-        name,
-        'client',
-        users.map(([user]) => user),
-      );
-      tx.delete(assignments.prefix + name);
-      return NO_CONTENT;
-    },
-  },
-  async ({ tx, fields }) => (await assignments.get(tx, fields.name)) !== undefined,
-);
+    async ({ tx, fields }) => (await assignments.get(tx, fields.name)) !== undefined,
+  ),
+];
 
 /** Whether the entity may log in to the client. A "*" in an ordinary assignment matches nobody, as in Vault. */
 export async function isAssigned(

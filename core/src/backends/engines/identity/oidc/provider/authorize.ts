@@ -6,7 +6,7 @@ import {
 } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { sameNamespace } from '../../../../../base/namespace.ts';
 import { identityOfLogin, loginToken } from '../../../../../model/logical/caller.ts';
-import { type Context, route } from '../../../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../../../model/logical/request.ts';
 import type { TokenEntry } from '../../../../../model/tokens/token.ts';
 import type { ReadTx } from '../../../../../storage/barrier/store.ts';
@@ -37,15 +37,16 @@ const SCOPES_MAX = 1000;
 /** A native application listens on whatever port is free (RFC 8252, 7.3). */
 const LOOPBACK_PORT = /^([a-z][a-z0-9+.-]*:\/\/(?:localhost|127\.0\.0\.1|\[::1\])):\d{1,5}(?=[/?#]|$)/;
 
-export const authorizeRoute = route(identityOidcAuthorize, { read: respond, update: respond });
-
-export const checkRedirectRoute = route(identityOidcCheckRedirect, {
-  read: ({ tx, fields }) =>
-    orOAuthError(
-      redirectOf(tx, fields).then(() => NO_CONTENT),
-      ({ body }) => ({ status: 400, bare: body }),
-    ),
-});
+export const authorizeRoutes: readonly Route[] = [
+  route(identityOidcAuthorize, { read: respond, update: respond }),
+  route(identityOidcCheckRedirect, {
+    read: ({ tx, fields }) =>
+      orOAuthError(
+        redirectOf(tx, fields).then(() => NO_CONTENT),
+        ({ body }) => ({ status: 400, bare: body }),
+      ),
+  }),
+];
 
 function respond(call: Call): Promise<Response> {
   const { state = '' } = call.fields;

@@ -5,7 +5,7 @@ import { identityOidcClient, identityOidcClients } from '@holdfast/api/endpoints
 import { isNavigable } from '@holdfast/api/redirect-uri';
 import { base62 } from '../../../../../base/ids.ts';
 import { badRequest } from '../../../../../base/refusal.ts';
-import { type Context, type Handler, route } from '../../../../../model/logical/context.ts';
+import { type Context, type Handler, type Route, route } from '../../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT } from '../../../../../model/logical/request.ts';
@@ -26,31 +26,32 @@ const ID_LENGTH = 32;
 const SECRET_PREFIX = 'hvo_secret_';
 const SECRET_LENGTH = 64;
 
-export const clientsRoute = route(identityOidcClients, {
-  list: async ({ tx, env }) => {
-    const rows = (await clients.all(tx, env)).map(([name, client]) => [name, shown(client)] as const);
-    return { data: { keys: rows.map(([name]) => name), key_info: Object.fromEntries(rows) } };
-  },
-});
-
-export const clientRoute = route(
-  identityOidcClient,
-  {
-    read: async ({ tx, fields }) => {
-      const client = await clients.get(tx, fields.name);
-      if (client === undefined) return {};
-      return {
-        data: { ...shown(client), ...(client.secret !== undefined && { client_secret: client.secret }) },
-      };
+export const clientRoutes: readonly Route[] = [
+  route(identityOidcClients, {
+    list: async ({ tx, env }) => {
+      const rows = (await clients.all(tx, env)).map(([name, client]) => [name, shown(client)] as const);
+      return { data: { keys: rows.map(([name]) => name), key_info: Object.fromEntries(rows) } };
     },
-    update: storingClient(changedClient),
-    delete: async ({ tx, fields }) => {
-      await replaceClient(tx, fields.name, undefined);
-      return NO_CONTENT;
+  }),
+  route(
+    identityOidcClient,
+    {
+      read: async ({ tx, fields }) => {
+        const client = await clients.get(tx, fields.name);
+        if (client === undefined) return {};
+        return {
+          data: { ...shown(client), ...(client.secret !== undefined && { client_secret: client.secret }) },
+        };
+      },
+      update: storingClient(changedClient),
+      delete: async ({ tx, fields }) => {
+        await replaceClient(tx, fields.name, undefined);
+        return NO_CONTENT;
+      },
     },
-  },
-  async ({ tx, fields }) => (await clients.get(tx, fields.name)) !== undefined,
-);
+    async ({ tx, fields }) => (await clients.get(tx, fields.name)) !== undefined,
+  ),
+];
 
 /**
  * Builds a handler that validates and stores the client that `clientOf` derives from a request. The key `default` gets its pairs

@@ -1,7 +1,7 @@
 /** identity/oidc/provider. */
 import { identityOidcProvider, identityOidcProviders } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { badRequest } from '../../../../../base/refusal.ts';
-import { type Context, route } from '../../../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../../../model/logical/context.ts';
 import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../../../model/logical/request.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../../storage/barrier/store.ts';
@@ -12,42 +12,43 @@ import { type OidcUrls, oidcUrls } from '../urls.ts';
 import { asSet, checkReferences, DEFAULT_PROVIDER, type Provider, providers, scopes } from './entries.ts';
 import { scopeClaims } from './scope-claims.ts';
 
-export const providersRoute = route(identityOidcProviders, {
-  list: async (call) => {
-    const { tx, env, fields } = call;
-    const clientId = fields.allowed_client_id;
-    const address = await clusterAddress(tx, call);
-    const rows = (await providers.all(tx, env))
-      .filter(([, provider]) => !clientId || allowsClient(provider, clientId))
-      .map(([name, provider]) => [name, shown(tx, name, provider, address)] as const);
-    return { data: { keys: rows.map(([name]) => name), key_info: Object.fromEntries(rows) } };
-  },
-});
-
-export const providerRoute = route(
-  identityOidcProvider,
-  {
-    read: async (call) => {
-      const { tx, fields, apiAddress } = call;
-      const provider = await providers.get(tx, fields.name);
-      if (provider === undefined) return {};
+export const providerEntryRoutes: readonly Route[] = [
+  route(identityOidcProviders, {
+    list: async (call) => {
+      const { tx, env, fields } = call;
+      const clientId = fields.allowed_client_id;
       const address = await clusterAddress(tx, call);
-      const data = shown(tx, fields.name, provider, address);
-      if (provider.issuer !== '') return { data };
-      if (address === '') return { data, warnings: [NO_ADDRESS] };
-      if (address === apiAddress) return { data };
-      const warning = `The provider names ${address}, as before this node took over. Set "issuer" if that address does not lead here.`;
-      return { data, warnings: [warning] };
+      const rows = (await providers.all(tx, env))
+        .filter(([, provider]) => !clientId || allowsClient(provider, clientId))
+        .map(([name, provider]) => [name, shown(tx, name, provider, address)] as const);
+      return { data: { keys: rows.map(([name]) => name), key_info: Object.fromEntries(rows) } };
     },
-    update,
-    delete: async ({ tx, fields: { name } }) => {
-      if (name === DEFAULT_PROVIDER) throw badRequest(`deletion of OIDC provider "${name}" not allowed`);
-      tx.delete(providers.prefix + name);
-      return NO_CONTENT;
+  }),
+  route(
+    identityOidcProvider,
+    {
+      read: async (call) => {
+        const { tx, fields, apiAddress } = call;
+        const provider = await providers.get(tx, fields.name);
+        if (provider === undefined) return {};
+        const address = await clusterAddress(tx, call);
+        const data = shown(tx, fields.name, provider, address);
+        if (provider.issuer !== '') return { data };
+        if (address === '') return { data, warnings: [NO_ADDRESS] };
+        if (address === apiAddress) return { data };
+        const warning = `The provider names ${address}, as before this node took over. Set "issuer" if that address does not lead here.`;
+        return { data, warnings: [warning] };
+      },
+      update,
+      delete: async ({ tx, fields: { name } }) => {
+        if (name === DEFAULT_PROVIDER) throw badRequest(`deletion of OIDC provider "${name}" not allowed`);
+        tx.delete(providers.prefix + name);
+        return NO_CONTENT;
+      },
     },
-  },
-  async ({ tx, fields }) => (await providers.get(tx, fields.name)) !== undefined,
-);
+    async ({ tx, fields }) => (await providers.get(tx, fields.name)) !== undefined,
+  ),
+];
 
 /** Returns the URLs of a provider. As in Vault, the issuer of identity/oidc/config does not apply to providers. */
 export async function providerUrls(
