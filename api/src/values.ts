@@ -10,6 +10,15 @@ export function codeOf(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
 }
 
+/** The result of `read`, or undefined if it throws. For functions that report invalid input or a missing file only by throwing. */
+export function undefinedOnError<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}
+
 /** Whether `value` is a JSON object. A number kept with its exact digits is an object to `typeof`, but not here. */
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   // An older browser lacks the function. It can still show the pages that need no exact numbers.

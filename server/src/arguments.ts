@@ -5,7 +5,7 @@ import { didYouMean } from '@holdfast/api/suggest';
 import { parseBool } from '@holdfast/api/values';
 import { parseDuration } from '@holdfast/core/base/time';
 import type { LogConfig } from './config/server-config.ts';
-import { parseLogFormat, parseLogLevel } from './process/log-line.ts';
+import { LOG_FORMATS, LOG_LEVELS, parseLogFormat, parseLogLevel } from './process/log-line.ts';
 
 export type ServerArguments = {
   readonly help: boolean;
@@ -115,8 +115,8 @@ export const FLAGS: Readonly<
 const CHOICES: Readonly<
   Record<string, { readonly parse: (text: string) => unknown; readonly names: readonly string[] }>
 > = {
-  'log-level': { parse: parseLogLevel, names: ['trace', 'debug', 'info', 'warn', 'error'] },
-  'log-format': { parse: parseLogFormat, names: ['standard', 'json'] },
+  'log-level': { parse: parseLogLevel, names: LOG_LEVELS },
+  'log-format': { parse: parseLogFormat, names: LOG_FORMATS },
 };
 
 /** Reads the arguments after the word `server`. Throws ArgumentError. */

@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { undefinedOnError } from '@holdfast/api/values';
 
 /** The version of Vault whose fields this release honors or refuses. Terraform silently omits those of later versions. */
 export const VAULT_API_LEVEL = '2.0.1';
@@ -75,9 +76,5 @@ export function checkedOutCommit(gitPath: string): string {
 }
 
 function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return '';
-  }
+  return undefinedOnError(() => readFileSync(file, 'utf8')) ?? '';
 }

@@ -1,5 +1,5 @@
 /** Fixed and length-prefixed binary fields, big-endian, for formats on disk and on the wire. */
-import { type Bytes, text, utf8 } from './bytes.ts';
+import { type Bytes, tryText, utf8 } from './bytes.ts';
 
 const UINT32 = 0x1_0000_0000;
 
@@ -141,12 +141,9 @@ export class BinaryReader {
   }
 
   text16(): string {
-    const bytes = this.view(this.uint16());
-    try {
-      return text(bytes);
-    } catch {
-      throw new MalformedBinary('a text is not UTF-8');
-    }
+    const decoded = tryText(this.view(this.uint16()));
+    if (decoded === undefined) throw new MalformedBinary('a text is not UTF-8');
+    return decoded;
   }
 
   /** Reads bytes with a 4-byte length prefix. Returns a view of the input, as for the values of a WAL entry. */

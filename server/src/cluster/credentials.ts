@@ -5,6 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
+import { pem } from '@holdfast/api/pem';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 import type { TlsOptions } from '../outside/dial.ts';
@@ -14,9 +15,9 @@ export type Credentials = { readonly cert: string; readonly key: string; readonl
 /** Converts the certificate, private key and CA certificate to PEM. */
 export function credentials(material: TlsMaterial): Credentials {
   return {
-    cert: pem('CERTIFICATE', material.identity.certificate),
-    key: pem('PRIVATE KEY', material.identity.privateKey),
-    ca: pem('CERTIFICATE', material.authority),
+    cert: pem('CERTIFICATE', material.identity.certificate.toBase64()),
+    key: pem('PRIVATE KEY', material.identity.privateKey.toBase64()),
+    ca: pem('CERTIFICATE', material.authority.toBase64()),
   };
 }
 
@@ -35,12 +36,6 @@ export function clusterTls(material: TlsMaterial): TlsOptions {
  */
 export function caHint(authority: Bytes): string {
   return `ca-${hash('sha256', authority).slice(0, 32)}`;
-}
-
-function pem(label: string, der: Bytes): string {
-  const base64 = Buffer.from(der.buffer, der.byteOffset, der.length).toString('base64');
-  const lines = base64.match(/.{1,64}/g) ?? [];
-  return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }
 
 /** Whether both have the same certificate and the same CA. */

@@ -7,6 +7,7 @@
  *        CA of that service signed.
  *   -    The addresses are bound only while at least one service is served.
  */
+import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import {
   createSecureContext,
@@ -224,15 +225,9 @@ async function bindAll(
   }
 }
 
-function bind(server: Server, host: string, port: number): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error) =>
-      reject(new Fault(`cluster port ${host}:${port}: ${reasonOf(error)}`, error));
-    server.once('error', fail);
-    server.listen({ host, port }, () => {
-      server.removeListener('error', fail);
-      resolve();
-    });
+async function bind(server: Server, host: string, port: number): Promise<void> {
+  await once(server.listen({ host, port }), 'listening').catch((error: Error) => {
+    throw new Fault(`cluster port ${host}:${port}: ${reasonOf(error)}`, error);
   });
 }
 

@@ -5,6 +5,8 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
+import { objectOf } from '@holdfast/api/values';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { orAborted } from '@holdfast/core/base/scope';
 import type {
   Handshake,
@@ -68,7 +70,11 @@ export function networkProber(calls: NetworkCalls = SYSTEM): Prober {
           path,
           token,
         });
-        return { status, body: objectIn(body), via: sanitized(headers['via'] ?? headers['server']) };
+        return {
+          status,
+          body: objectOf(tryParseJson(body)),
+          via: sanitized(headers['via'] ?? headers['server']),
+        };
       } catch (error) {
         return failureOf('tls', error instanceof Error ? (error.cause ?? error) : error);
       }
@@ -134,14 +140,6 @@ function failureOf(hop: TraceFailure['hop'], thrown: unknown): TraceFailure {
   const cause = CAUSES.find(([pattern]) => pattern.test(errorText))?.[1] ?? 'other';
   const reason = cause === 'silent' ? 'timed out' : sanitized(reasonOf(error));
   return { hop: errorText.includes('NO_APPLICATION_PROTOCOL') ? 'alpn' : hop, cause, reason };
-}
-
-function objectIn(body: string): Readonly<Record<string, unknown>> {
-  try {
-    return body.trimStart().startsWith('{') ? JSON.parse(body) : {};
-  } catch {
-    return {};
-  }
 }
 
 /** Sanitizes untrusted text for display in a terminal. */

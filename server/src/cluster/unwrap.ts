@@ -8,7 +8,9 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { STATUS_CODES } from 'node:http';
 import { join } from 'node:path';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
+import { objectOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { Outage, Unreachable } from '@holdfast/core/base/outage';
 import type { HttpReply } from '@holdfast/core/base/outside';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
@@ -145,15 +147,8 @@ export async function callApi(
 }
 
 function dataOf(body: string): Readonly<Record<string, unknown>> {
-  try {
-    const envelope: unknown = JSON.parse(body);
-    if (typeof envelope === 'object' && envelope !== null) {
-      const { data } = envelope as { readonly data?: unknown };
-      if (typeof data === 'object' && data !== null) return data as Readonly<Record<string, unknown>>;
-    }
-  } catch {
-    // Falls through: not JSON.
-  }
+  const { data } = objectOf(tryParseJson(body));
+  if (typeof data === 'object' && data !== null) return data as Readonly<Record<string, unknown>>;
   throw new Fault('the response of the primary is not a wrapped activation token');
 }
 

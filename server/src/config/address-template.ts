@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { didYouMean } from '@holdfast/api/suggest';
-import { messageOf } from '@holdfast/api/values';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
 import { addressIn, parseAddressSet } from './address.ts';
 
 /** One address of an interface that is up. */
@@ -249,9 +249,6 @@ function hostAddresses(): Addresses {
 
 /** The interface with the default route. Linux lists the route with the lowest metric first. Undefined on other systems. */
 function defaultInterface(): string | undefined {
-  try {
-    return /^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/m.exec(readFileSync('/proc/net/route', 'utf8'))?.[1];
-  } catch {
-    return undefined;
-  }
+  const routes = undefinedOnError(() => readFileSync('/proc/net/route', 'utf8')) ?? '';
+  return /^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/m.exec(routes)?.[1];
 }

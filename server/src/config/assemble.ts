@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf, parseBool } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
-import { parseLogFormat, parseLogLevel } from '../process/log-line.ts';
+import { LOG_FORMATS, LOG_LEVELS, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { databaseOf } from './database-stanza.ts';
@@ -284,13 +284,9 @@ function filledFrom(variable: string, environment: Environment, findings: Findin
 }
 
 function parseAddress(text: string): URL | undefined {
-  try {
-    const url = new URL(text);
-    if (url.protocol !== 'http:' && url.protocol !== 'https:') return undefined;
-    return url.username !== '' || url.password !== '' || url.hostname === '' ? undefined : url;
-  } catch {
-    return undefined;
-  }
+  const url = URL.parse(text);
+  if (url === null || (url.protocol !== 'http:' && url.protocol !== 'https:')) return undefined;
+  return url.username !== '' || url.password !== '' || url.hostname === '' ? undefined : url;
 }
 
 function addressText(url: URL, protocol: string): string {
@@ -333,14 +329,8 @@ function logOf(settings: Settings, environment: Environment, findings: Findings)
     }
     return value;
   };
-  const level = fromEnvironment('VAULT_LOG_LEVEL', parseLogLevel, [
-    'trace',
-    'debug',
-    'info',
-    'warn',
-    'error',
-  ]);
-  const format = fromEnvironment('VAULT_LOG_FORMAT', parseLogFormat, ['standard', 'json']);
+  const level = fromEnvironment('VAULT_LOG_LEVEL', parseLogLevel, LOG_LEVELS);
+  const format = fromEnvironment('VAULT_LOG_FORMAT', parseLogFormat, LOG_FORMATS);
   return {
     level: level ?? settings.logLevel?.value ?? 'info',
     format: format ?? settings.logFormat?.value ?? 'standard',

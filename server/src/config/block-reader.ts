@@ -183,7 +183,6 @@ export class BlockReader {
 
   /** The value as plain JSON, whatever its shape. */
   plain(name: string): unknown {
-    this.#known.set(folded(name), name);
     const item = this.#items(name).at(-1);
     return item && toPlainJson(item.value);
   }
@@ -207,7 +206,6 @@ export class BlockReader {
   blocksOrJson(name: string): readonly (Block & { readonly place: SourcePosition })[] {
     const item = this.#items(name).at(-1);
     if (item?.value.kind !== 'string') return this.blocks(name, 0);
-    this.#known.set(folded(name), name);
     const place = this.#positionOf(item);
     try {
       const parsed = parseHcl(`{"${name}": ${item.value.value.trim() || '[]'}}`);
@@ -231,7 +229,6 @@ export class BlockReader {
 
   /** A setting of Vault that has no effect here: accepted with a warning that says why. */
   ignored(name: string, why: string): void {
-    this.#known.set(folded(name), name);
     for (const item of this.#items(name)) {
       this.findings.warning(this.#positionOf(item), `"${name}"${this.#where} has no effect: ${why}`);
     }
@@ -245,7 +242,6 @@ export class BlockReader {
 
   /** Accepts a Vault Enterprise setting that is not needed here, such as a license path. It is mentioned in one note in the log. */
   needless(name: string): void {
-    this.#known.set(folded(name), name);
     if (this.#items(name).length > 0) this.findings.needless(name);
   }
 
@@ -265,7 +261,6 @@ export class BlockReader {
 
   /** A setting of Vault that requests something unsupported. It stops the start. */
   refused(name: string, why: string): void {
-    this.#known.set(folded(name), name);
     for (const item of this.#items(name)) {
       this.findings.problem(this.#positionOf(item), `"${name}"${this.#where} is not supported: ${why}`);
     }
@@ -293,7 +288,9 @@ export class BlockReader {
     }
   }
 
+  /** The items of a setting in any spelling. Asking for them makes the setting known to `finish`. */
   #items(name: string): readonly HclItem[] {
+    this.#known.set(folded(name), name);
     return this.#object.items.filter((item) => folded(item.keys[0]?.text ?? '') === folded(name));
   }
 
@@ -316,7 +313,6 @@ export class BlockReader {
     wanted: string,
     read: (value: HclValue) => T | undefined,
   ): Positioned<T> | undefined {
-    this.#known.set(folded(name), name);
     const items = this.#items(name);
     const item = items.at(-1);
     if (item === undefined) return undefined;

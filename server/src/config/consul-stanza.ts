@@ -1,6 +1,7 @@
 /** Parses `service_registration "consul"`. As in Vault, its settings override the CONSUL_* environment variables. */
 import type { SecureVersion } from 'node:tls';
 import { isObject, parseBool } from '@holdfast/api/values';
+import { tryParseJson } from '@holdfast/core/base/json';
 import type { Environment } from './assemble.ts';
 import type { BlockReader } from './block-reader.ts';
 
@@ -104,13 +105,9 @@ export function consulOf(
 /** A map, or a string with a JSON object. Undefined when it is neither. */
 function readMeta(reader: BlockReader): Readonly<Record<string, string>> | undefined {
   const given = reader.plain('service_meta') || {};
-  try {
-    const meta: unknown = typeof given === 'string' ? JSON.parse(given) : given;
-    if (!isObject(meta) || Object.values(meta).some((value) => typeof value === 'object')) return undefined;
-    return Object.fromEntries(Object.entries(meta).map(([name, value]) => [name, String(value)]));
-  } catch {
-    return undefined;
-  }
+  const meta = typeof given === 'string' ? tryParseJson(given) : given;
+  if (!isObject(meta) || Object.values(meta).some((value) => typeof value === 'object')) return undefined;
+  return Object.fromEntries(Object.entries(meta).map(([name, value]) => [name, String(value)]));
 }
 
 function agentOf(stanza: ConsulStanza, environment: Environment): ConsulAgent | undefined {

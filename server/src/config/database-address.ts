@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { userInfo } from 'node:os';
 import type { SecureVersion } from 'node:tls';
+import { undefinedOnError } from '@holdfast/api/values';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '@holdfast/core/base/database-url';
 
 export const TLS_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
@@ -238,12 +239,8 @@ function fromUrl(text: string): Settings {
 }
 
 function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // A password with a bare percent sign is meant literally.
-    return text;
-  }
+  // A password with a bare percent sign is meant literally.
+  return undefinedOnError(() => decodeURIComponent(text)) ?? text;
 }
 
 /** `host=db user='a name'`: quotes around spaces, a backslash before a quote. */

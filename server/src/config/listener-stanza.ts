@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { BlockList } from 'node:net';
 import { didYouMean } from '@holdfast/api/suggest';
-import { messageOf } from '@holdfast/api/values';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
 import { type Block, lastItemNamed, toPlainJson } from '@holdfast/core/base/hcl/blocks';
 import {
   JSON_DEPTH_MAX,
@@ -463,12 +463,7 @@ const FILES = { user: '/etc/passwd', group: '/etc/group' } as const;
 /** Resolves a user or group name to its ID. A numeric ID is returned as it is. Undefined if there is no such account. */
 function accountId(kind: keyof typeof FILES, name: string): number | undefined {
   if (/^\d+$/.test(name)) return Number(name);
-  let lines: readonly string[];
-  try {
-    lines = readFileSync(FILES[kind], 'utf8').split('\n');
-  } catch {
-    return undefined;
-  }
+  const lines = undefinedOnError(() => readFileSync(FILES[kind], 'utf8').split('\n')) ?? [];
   // Both files begin with name, password, id.
   const fields = lines.map((line) => line.split(':')).find(([known]) => known === name);
   return fields?.[2] !== undefined && /^\d+$/.test(fields[2]) ? Number(fields[2]) : undefined;

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { decodeText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
-import { HclError } from '@holdfast/core/base/hcl/ast';
+import { HclError, type HclObject } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { HCL_CHARACTERS_MAX } from '@holdfast/core/base/limits';
 import { assemble, type Environment } from './assemble.ts';
@@ -107,7 +107,7 @@ function isTemporary(name: string): boolean {
 }
 
 /** The text of one file; undefined, with a finding, when it cannot be read. */
-export function readText(file: string, findings: Findings): string | undefined {
+function readText(file: string, findings: Findings): string | undefined {
   try {
     if (statSync(file).size > HCL_CHARACTERS_MAX) throw new Error('file is too large');
     const text = decodeText(readFileSync(file));
@@ -115,6 +115,18 @@ export function readText(file: string, findings: Findings): string | undefined {
     return text.includes('\n') ? text : text.replaceAll('\r', '\n');
   } catch (error) {
     findings.generalProblem(`cannot read configuration ${file}: ${messageOf(error)}`);
+    return undefined;
+  }
+}
+
+/** Reads and parses one file. Undefined if that fails, which is then a problem in `findings`. */
+export function readTree(file: string, findings: Findings): HclObject | undefined {
+  const text = readText(file, findings);
+  try {
+    return text === undefined ? undefined : parseHcl(text);
+  } catch (error) {
+    if (!(error instanceof HclError)) throw error;
+    findings.problem(sourcePosition(file, error.position), error.message);
     return undefined;
   }
 }

@@ -6,26 +6,23 @@
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf } from '@holdfast/api/values';
 import type { LockoutStanzas } from '@holdfast/core/backends/auth/lockout/settings';
-import type { LogLevel } from '@holdfast/core/base/env';
 import type { HclObject } from '@holdfast/core/base/hcl/ast';
-import type { Step } from '@holdfast/core/node/self-init/steps';
-import type { WriteLeaseSettings } from '@holdfast/core/replication/dr/safety/settings';
-import { type LogFormat, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
+import { LOG_FORMATS, LOG_LEVELS, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { isOneInterface } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Findings, Positioned } from './findings.ts';
-import { type HookConfig, readHooks } from './hook-stanza.ts';
+import { readHooks } from './hook-stanza.ts';
 import { readInitialize } from './initialize-stanza.ts';
-import { type ListenerConfig, readListener } from './listener-stanza.ts';
+import { readListener } from './listener-stanza.ts';
 import type { References } from './references.ts';
-import { type RegistrationStanza, readRegistration } from './registration-stanza.ts';
-import { type ReplicationConfig, readReplication } from './replication-stanza.ts';
+import { readRegistration } from './registration-stanza.ts';
+import { readReplication } from './replication-stanza.ts';
 import { readFence } from './safety-settings.ts';
-import { readSeals, type SealStanza } from './seal-stanza.ts';
+import { readSeals } from './seal-stanza.ts';
 import { readStorage, type StorageStanza, USE_RAFT_HINT } from './storage-stanza.ts';
-import { readTelemetry, type TelemetryConfig } from './telemetry-stanza.ts';
-import { readWitness, type WitnessConfig } from './witness-stanza.ts';
+import { readTelemetry } from './telemetry-stanza.ts';
+import { readWitness } from './witness-stanza.ts';
 
 /** Endpoint groups that `enable_unauthenticated_access` opens to callers without a token. */
 export const UNAUTHENTICATED_GROUPS = ['generate-root', 'rekey', 'generate-operation-token'] as const;
@@ -37,53 +34,9 @@ export const UNAUTHENTICATED_DEFAULT: readonly string[] = ['generate-operation-t
 export const REQUEST_WORKERS_MAX = 64;
 
 /** The settings of one or more files. An undefined field was not set. */
-export type Settings = {
-  readonly storage?: StorageStanza | undefined;
-  readonly initialize?: readonly Positioned<Step>[];
-  readonly witness?: Positioned<WitnessConfig> | undefined;
-  readonly listeners: readonly ListenerConfig[];
-  readonly seals?: readonly SealStanza[] | undefined;
-  readonly multiseal?: Positioned<boolean> | undefined;
-  readonly apiAddr?: Positioned<string> | undefined;
-  readonly clusterAddr?: Positioned<string> | undefined;
-  readonly publicAddr?: Positioned<string> | undefined;
-  readonly hooks?: readonly HookConfig[] | undefined;
-  readonly clusterName?: Positioned<string> | undefined;
-  readonly apiLevel?: Positioned<string> | undefined;
-  readonly ui?: Positioned<boolean> | undefined;
-  readonly defaultLeaseTtlMs?: Positioned<number> | undefined;
-  readonly maxLeaseTtlMs?: Positioned<number> | undefined;
-  readonly defaultMaxRequestMs?: Positioned<number> | undefined;
-  readonly requestWorkers?: Positioned<number> | undefined;
-  readonly logLevel?: Positioned<LogLevel> | undefined;
-  readonly logFormat?: Positioned<LogFormat> | undefined;
-  readonly logFile?: Positioned<string> | undefined;
-  readonly logRotateBytes?: Positioned<number> | undefined;
-  readonly logRotateMs?: Positioned<number> | undefined;
-  readonly logRotateMaxFiles?: Positioned<number> | undefined;
-  readonly auditLogMaxSize?: Positioned<string> | undefined;
-  readonly pidFile?: Positioned<string> | undefined;
-  readonly disableMlock?: Positioned<boolean> | undefined;
-  readonly disableClustering?: Positioned<boolean> | undefined;
-  readonly disablePerformanceStandby?: Positioned<boolean> | undefined;
-  readonly disableStandbyReads?: Positioned<boolean> | undefined;
-  readonly sharesCredentials?: Positioned<boolean> | undefined;
-  readonly strictParsing?: Positioned<boolean> | undefined;
-  readonly rawStorageEndpoint?: Positioned<boolean> | undefined;
-  readonly responseHeaderHostname?: Positioned<boolean> | undefined;
-  readonly responseHeaderRaftNodeId?: Positioned<boolean> | undefined;
-  readonly unauthenticatedAccess?: Positioned<readonly string[]> | undefined;
-  readonly pluginDirectory?: Positioned<string> | undefined;
-  readonly pluginTmpdir?: Positioned<string> | undefined;
-  readonly pluginEnvironment?: Positioned<readonly string[]> | undefined;
-  readonly pluginFileUid?: Positioned<string> | undefined;
-  readonly pluginFilePermissions?: Positioned<string> | undefined;
-  readonly registration?: RegistrationStanza | undefined;
-  readonly telemetry?: TelemetryConfig | undefined;
-  readonly replication?: ReplicationConfig | undefined;
-  readonly fence?: WriteLeaseSettings | undefined;
-  readonly userLockout?: LockoutStanzas | undefined;
-};
+export type Settings = Readonly<Partial<FileSettings> & Pick<FileSettings, 'listeners'>>;
+
+type FileSettings = ReturnType<typeof readSettings>;
 
 const NOTHING_TO_CACHE = 'the storage engine keeps its own cache';
 const NOT_DECLARED = 'install plugins in "plugin_directory", and register them in the catalog';
@@ -134,17 +87,12 @@ const IGNORED: Readonly<Record<string, string>> = {
 const NEEDLESS = ['license_path', 'license_entitlement', 'reporting', 'disable_sentinel_trace', 'sentinel'];
 
 /** Reads the tree of one file. Mistakes and warnings go to `findings`. */
-export function readSettings(
-  file: string,
-  root: HclObject,
-  findings: Findings,
-  references?: References,
-): Settings {
+export function readSettings(file: string, root: HclObject, findings: Findings, references?: References) {
   const reader = new BlockReader(file, root, '', findings, references);
   const rawEndpoint = reader.bool('raw_storage_endpoint');
   // Vault's internal name for the setting, which it accepts too.
   const rawEndpointOld = reader.bool('enable_raw_endpoint');
-  const settings: Settings = {
+  const settings = {
     storage: readStorages(reader, findings),
     witness: readWitness(reader),
     listeners: reader
@@ -165,8 +113,8 @@ export function readSettings(
     maxLeaseTtlMs: reader.duration('max_lease_ttl'),
     defaultMaxRequestMs: reader.duration('default_max_request_duration'),
     requestWorkers: reader.int('request_workers', 0, REQUEST_WORKERS_MAX),
-    logLevel: parsed(reader.string('log_level'), parseLogLevel, 'log_level', LEVELS, findings),
-    logFormat: parsed(reader.string('log_format'), parseLogFormat, 'log_format', FORMATS, findings),
+    logLevel: parsed(reader.string('log_level'), parseLogLevel, 'log_level', LOG_LEVELS, findings),
+    logFormat: parsed(reader.string('log_format'), parseLogFormat, 'log_format', LOG_FORMATS, findings),
     logFile: reader.string('log_file'),
     logRotateBytes: reader.int('log_rotate_bytes', 0),
     logRotateMs: reader.duration('log_rotate_duration'),
@@ -211,7 +159,8 @@ export function readSettings(
   }
   reader.refused('audit', 'enable audit devices with "audit enable", which every node then has');
   reader.finish();
-  warnAbout(settings, findings);
+  if (settings.disableMlock?.value === false)
+    findings.warning(settings.disableMlock.place, 'memory cannot be locked: disable or encrypt swap');
   return settings;
 }
 
@@ -242,9 +191,6 @@ export function mergeSettings(earlier: Settings, later: Settings): Settings {
     defaultMaxRequestMs: longer(earlier.defaultMaxRequestMs, later.defaultMaxRequestMs),
   };
 }
-
-const LEVELS = ['trace', 'debug', 'info', 'warn', 'error'];
-const FORMATS = ['standard', 'json'];
 
 function readStorages(reader: BlockReader, findings: Findings): StorageStanza | undefined {
   const all = ['storage', 'backend'].flatMap((name) =>
@@ -309,13 +255,6 @@ function filled(text: Positioned<string> | undefined, findings: Findings): Posit
 
 function optional<T>(reader: BlockReader | undefined, read: (reader: BlockReader) => T): T | undefined {
   return reader && read(reader);
-}
-
-function warnAbout(settings: Settings, findings: Findings): void {
-  const { disableMlock } = settings;
-  if (disableMlock?.value === false) {
-    findings.warning(disableMlock.place, 'memory cannot be locked: disable or encrypt swap');
-  }
 }
 
 function either(

@@ -4,6 +4,7 @@
  */
 import type { KeyObject } from 'node:crypto';
 import { pem, pemBlocks } from '@holdfast/api/pem';
+import { undefinedOnError } from '@holdfast/api/values';
 import { type Bytes, EMPTY, fromBase64 } from '@holdfast/core/base/bytes';
 import type { Requester } from '@holdfast/core/base/crypto';
 import type { CertificateKeyInfo, Jwk, Key, KeyKind, Keys } from '@holdfast/core/base/keys';
@@ -142,12 +143,10 @@ function readJwk(jwk: Jwk): Key | undefined {
 }
 
 function readCertificate(der: Bytes): CertificateKeyInfo | undefined {
-  try {
+  return undefinedOnError(() => {
     const certificate = new crypto.X509Certificate(der);
     return { publicKey: tryReadKey(() => certificate.publicKey), isAuthority: certificate.ca };
-  } catch {
-    return undefined;
-  }
+  });
 }
 
 /** Extracts the key's PEM block, however it was pasted. Curve parameters or certificates may precede a private key. */
@@ -155,15 +154,6 @@ function extractKeyPem(text: string): string | undefined {
   const blocks = pemBlocks(text).filter(({ label }) => !label.endsWith('PARAMETERS'));
   const found = blocks.find(({ label }) => label.endsWith('PRIVATE KEY')) ?? blocks[0];
   return found && /^[A-Za-z0-9+/]+=*$/.test(found.base64) ? pem(found.label, found.base64) : undefined;
-}
-
-function undefinedOnError(open: () => KeyObject | undefined): KeyObject | undefined {
-  try {
-    return open();
-  } catch {
-    // node:crypto reports an invalid key only by throwing.
-    return undefined;
-  }
 }
 
 function tryReadKey(open: () => KeyObject): Key | undefined {

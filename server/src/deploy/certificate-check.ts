@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { duplexPair } from 'node:stream';
 import { connect, createSecureContext, TLSSocket } from 'node:tls';
 import { isCertificate, pemBlocks, pemText } from '@holdfast/api/pem';
-import { messageOf } from '@holdfast/api/values';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
 import { keyPem } from '../outside/key-pair.ts';
 import { LAYOUT } from './layout.ts';
 
@@ -14,12 +14,7 @@ export function certificatesIn(file: Buffer | undefined): readonly X509Certifica
   if (file === undefined) return [];
   const blocks = pemBlocks(pemText(file)).filter(isCertificate);
   const encoded = blocks.length === 0 ? [file] : blocks.map(({ base64 }) => Buffer.from(base64, 'base64'));
-  try {
-    return encoded.map((der) => new X509Certificate(der));
-  } catch {
-    // The constructor reports an invalid certificate only by throwing.
-    return [];
-  }
+  return undefinedOnError(() => encoded.map((der) => new X509Certificate(der))) ?? [];
 }
 
 /** The certificate of `key`, followed by its issuers in `file`, in whatever order the file has them. */

@@ -2,6 +2,7 @@
  * Detects secrets in a deployment's description file. That file is kept in git, and its stanzas are copied into public files, so
  * it may refer to secrets but must not contain any.
  */
+import { undefinedOnError } from '@holdfast/api/values';
 import type { HclItem, HclValue } from '@holdfast/core/base/hcl/ast';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { folded } from '../config/block-reader.ts';
@@ -55,13 +56,8 @@ export function credentialNotes(file: string, items: readonly HclItem[]): readon
 /** A line of a generated file's diff, without a value that may be a credential. That includes one that is being removed. */
 export function withoutCredential(line: string): string {
   const [, start = '', setting = ''] = /^([-+ ]\s*)(\S+\s*=.*)$/.exec(line) ?? [];
-  let items: readonly HclItem[];
-  try {
-    items = parseHcl(setting).items;
-  } catch {
-    // Not a setting of HCL.
-    return line;
-  }
+  // A line that is not a setting of HCL has no items.
+  const items = undefinedOnError(() => parseHcl(setting).items) ?? [];
   // The line does not show its block, so a name in capitals counts as a variable.
   const isHidden = suspectedCredentials(items, /^"?[A-Z]/.test(setting) ? 'env' : '').length > 0;
   return isHidden ? `${start}${setting.slice(0, setting.indexOf('='))}= (hidden)` : line;

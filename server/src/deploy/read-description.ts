@@ -4,12 +4,11 @@
  */
 
 import { dirname, resolve } from 'node:path';
-import { HclError, type HclItem, type HclObject } from '@holdfast/core/base/hcl/ast';
-import { parseHcl } from '@holdfast/core/base/hcl/parse';
+import type { HclItem } from '@holdfast/core/base/hcl/ast';
 import { API_PORT, CLUSTER_PORT } from '../config/address.ts';
 import { BlockReader } from '../config/block-reader.ts';
 import { Findings, type SourcePosition, sourcePosition } from '../config/findings.ts';
-import { readText } from '../config/load.ts';
+import { readTree } from '../config/load.ts';
 import { readSeals } from '../config/seal-stanza.ts';
 import { readWitness } from '../config/witness-stanza.ts';
 import { readBackup } from './backup-block.ts';
@@ -49,7 +48,7 @@ class StrictFindings extends Findings {
 /** Reads and validates a description. Throws ConfigError with every mistake and its position. */
 export function readDescription(file: string): Description {
   const findings = new StrictFindings();
-  const root = treeOf(file, findings);
+  const root = readTree(file, findings);
   // Check this first and stop on failure, because other messages quote values.
   refuseInlineSecrets(file, root?.items ?? [], findings);
   findings.stopOnProblems();
@@ -62,17 +61,6 @@ export function readDescription(file: string): Description {
   checkSafety(description, at, findings);
   findings.stopOnProblems();
   return description;
-}
-
-function treeOf(file: string, findings: Findings): HclObject | undefined {
-  const text = readText(file, findings);
-  try {
-    return text === undefined ? undefined : parseHcl(text);
-  } catch (error) {
-    if (!(error instanceof HclError)) throw error;
-    findings.problem(sourcePosition(file, error.position), error.message);
-    return undefined;
-  }
 }
 
 function readTop(top: BlockReader): Omit<Description, 'notes'> | undefined {

@@ -6,6 +6,7 @@
  * proxies also separate a chain with commas. The positions of certificates that follow a comma are therefore returned in
  * `appended`, for the code that knows which CAs are trusted.
  */
+import { undefinedOnError } from '@holdfast/api/values';
 import { sameValue } from '@holdfast/core/base/bytes';
 import { elementsIn, SEQUENCE } from '@holdfast/core/base/der';
 import { badRequest } from '@holdfast/core/base/refusal';
@@ -94,7 +95,7 @@ function valuesIn(text: string): readonly PresentedChain[] | undefined {
  * Several certificates are PEM blocks, separated by escaped commas, or concatenated DER. Undefined when it is none of this.
  */
 function certificatesIn(value: string): PresentedChain | undefined {
-  const plain = value.includes('%') ? percentDecoded(value) : value;
+  const plain = value.includes('%') ? undefinedOnError(() => decodeURIComponent(value)) : value;
   if (plain === undefined) return undefined;
   const parts = plain
     .split(/-----(?:BEGIN|END)[ +][A-Z +]+-----|,/)
@@ -123,13 +124,4 @@ function isCa(der: Uint8Array): boolean {
   // The oldest root CAs have no extensions, and are recognized by being self-issued.
   const { extensions, issuer, subject } = certificate;
   return certificate.isAuthority || (extensions.size === 0 && sameValue(issuer, subject));
-}
-
-function percentDecoded(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    // decodeURIComponent reports invalid encoding only by throwing.
-    return undefined;
-  }
 }

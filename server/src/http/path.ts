@@ -6,7 +6,7 @@
  *
  * An unclean path (`//v1/a`, `/v1/./a`) is redirected to its clean form, as by Go's server.
  */
-import { text } from '@holdfast/core/base/bytes';
+import { tryText } from '@holdfast/core/base/bytes';
 import { readElement, SEQUENCE } from '@holdfast/core/base/der';
 import { HTTP_QUERY_PARAMETERS_MAX, PATH_BYTES_MAX } from '@holdfast/core/base/limits';
 import { isPrintable } from '@holdfast/core/base/printable';
@@ -54,12 +54,8 @@ export function canonicalPath(raw: string): string {
   if (raw.length > PATH_BYTES_MAX * 3) throw badRequest('path is too long');
   const bytes = percentDecode(withoutDots(raw));
   if (bytes.length > PATH_BYTES_MAX) throw badRequest('path is too long');
-  let decoded: string;
-  try {
-    decoded = text(bytes);
-  } catch {
-    throw badRequest('path is not valid UTF-8');
-  }
+  const decoded = tryText(bytes);
+  if (decoded === undefined) throw badRequest('path is not valid UTF-8');
   if (!isPrintable(decoded)) throw badRequest('path contains unprintable characters');
   for (const segment of decoded.split('/')) {
     // Only escaped dot segments are left, and no client escapes a dot by mistake.

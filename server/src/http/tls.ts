@@ -3,7 +3,7 @@ import { type KeyObject, randomBytes, X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { certificatesPem, hasDamagedBlock, isCertificate, pem, pemBlocks, pemText } from '@holdfast/api/pem';
-import { messageOf } from '@holdfast/api/values';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
 import { positionText, type SourcePosition } from '../config/findings.ts';
 import type { TlsConfig, TlsFileSetting } from '../config/tls-settings.ts';
 import { keyPem, privateKeyIn } from '../outside/key-pair.ts';
@@ -185,11 +185,7 @@ function parseCertificate(file: string, bytes: Buffer): X509Certificate {
 }
 
 function parsed(certificate: string | Buffer): X509Certificate | undefined {
-  try {
-    return new X509Certificate(certificate);
-  } catch {
-    return undefined;
-  }
+  return undefinedOnError(() => new X509Certificate(certificate));
 }
 
 function parseKey(file: string, text: string): KeyObject {

@@ -2,6 +2,7 @@
  * Runs the third-party libraries (X.509, OCSP, PGP, cron, QR codes) on the calling thread, and loads each at its first use. The
  * server's library thread, tests and tools use this.
  */
+import { undefinedOnError } from '@holdfast/api/values';
 import type { Crypto } from '@holdfast/core/base/crypto';
 import type { Libraries } from '@holdfast/core/base/libraries';
 import { createAuthority, createLeaf } from './certificates.ts';
@@ -25,11 +26,7 @@ export const directLibraries: Libraries & CryptoLibraries = {
   nextCronDate: async (...input) => (await import('./cron.ts')).nextCronDate(...input),
   async gunzip(packed, maxOutputLength) {
     const { gunzipSync } = await import('node:zlib');
-    try {
-      return gunzipSync(packed, { maxOutputLength });
-    } catch {
-      return undefined;
-    }
+    return undefinedOnError(() => gunzipSync(packed, { maxOutputLength }));
   },
   async qrModules(text) {
     const { encode } = await import('uqr');

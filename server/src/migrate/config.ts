@@ -1,10 +1,9 @@
 /** The configuration of `operator migrate`: two storage stanzas as a server has one. */
-import { HclError } from '@holdfast/core/base/hcl/ast';
-import { parseHcl } from '@holdfast/core/base/hcl/parse';
+import { assert } from '@holdfast/core/base/assert';
 import { type Environment, storageOf } from '../config/assemble.ts';
 import { BlockReader } from '../config/block-reader.ts';
 import { Findings, sourcePosition } from '../config/findings.ts';
-import { readText } from '../config/load.ts';
+import { readTree } from '../config/load.ts';
 import { readStorage, type StorageConfig } from '../config/storage-stanza.ts';
 
 export type MigrationConfig = {
@@ -18,9 +17,9 @@ const TOP = { line: 1, column: 1 };
 /** Reads the file. Throws ConfigError with every mistake and its position. */
 export function loadMigration(file: string, environment: Environment): MigrationConfig {
   const findings = new Findings();
-  const text = readText(file, findings);
+  const root = readTree(file, findings);
   findings.stopOnProblems();
-  const root = parsed(file, text ?? '', findings);
+  assert(root !== undefined, 'a file without problems has a tree');
   const reader = new BlockReader(file, root, '', findings, { environment, files: new Set() });
   // Vault needs it to make the destination of type "raft" a cluster.
   reader.string('cluster_addr');
@@ -31,17 +30,6 @@ export function loadMigration(file: string, environment: Environment): Migration
   if (source === undefined || destination === undefined)
     throw new Error('stanzas without findings gave no storage');
   return { source, destination, warnings: findings.warnings };
-}
-
-function parsed(file: string, text: string, findings: Findings): ReturnType<typeof parseHcl> {
-  try {
-    return parseHcl(text);
-  } catch (error) {
-    if (!(error instanceof HclError)) throw error;
-    findings.problem(sourcePosition(file, error.position), error.message);
-    findings.stopOnProblems();
-    throw error;
-  }
 }
 
 function readStanza(

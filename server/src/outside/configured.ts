@@ -1,7 +1,8 @@
 /** Calls to the services that the server's own configuration names, and their JSON responses. */
-import { isObject } from '@holdfast/api/values';
+import { objectOf } from '@holdfast/api/values';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { HTTP_REPLY_BYTES_MAX, type HttpReply } from '@holdfast/core/base/outside';
 import { type Exchange, exchange } from './exchange.ts';
 import { withRetries } from './retries.ts';
@@ -32,12 +33,7 @@ export function callConfigured(request: ConfiguredRequest, signal?: Signal): Pro
 
 /** Parses a JSON object, and returns an empty one for anything else. A parser's error would quote the text, which may hold a key. */
 export function jsonObjectOf(bytes: Bytes): Readonly<Record<string, unknown>> {
-  try {
-    const json: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return isObject(json) ? json : {};
-  } catch {
-    return {};
-  }
+  return objectOf(tryParseJson(new TextDecoder().decode(bytes)));
 }
 
 /** A service's own error message, on one line of bounded length. */

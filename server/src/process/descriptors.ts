@@ -1,11 +1,13 @@
 /** Divides the file descriptors that this process may open. */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
+import { undefinedOnError } from '@holdfast/api/values';
 import {
   HANDSHAKES_MAX,
   HTTP_CONNECTIONS_MAX,
   HTTP_REQUESTS_IN_FLIGHT_MAX,
   LINKS_MAX,
 } from '@holdfast/core/base/limits';
+import { readOrEmpty } from './memory-limit.ts';
 
 export type DescriptorShares = {
   /** Client connections of all listeners together. */
@@ -30,21 +32,16 @@ const CONNECTIONS_LOW = 1024;
 
 /** The process's descriptor limit, or infinity if it cannot be read. Node has already raised it to the hard limit. */
 export function descriptorLimit(): number {
-  try {
-    const found = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1'));
-    return found === null ? Number.POSITIVE_INFINITY : Number(found[1]);
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
+  const found = /^Max open files\s+(\d+)/m.exec(readOrEmpty('/proc/self/limits'));
+  return found === null ? Number.POSITIVE_INFINITY : Number(found[1]);
 }
 
 /** The number of open descriptors, or NaN if it cannot be read. Since Linux 6.2 it needs no directory listing. */
 export function openDescriptors(): number {
-  try {
-    return statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
-  } catch {
-    return Number.NaN;
-  }
+  return (
+    undefinedOnError(() => statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length) ??
+    Number.NaN
+  );
 }
 
 /**

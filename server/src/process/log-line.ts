@@ -1,5 +1,6 @@
 /** How one log line looks: the "standard" and "json" forms of Vault's logger (hclog), which log parsers know. */
 import type { LogLevel } from '@holdfast/core/base/env';
+import { logLevelOf } from '@holdfast/core/base/log-level';
 
 export type LogFormat = 'standard' | 'json';
 
@@ -17,6 +18,7 @@ export type LogEntry = {
 
 /** The log levels, from least to most severe. */
 export const LOG_LEVELS: readonly LogLevel[] = ['trace', 'debug', 'info', 'warn', 'error'];
+export const LOG_FORMATS: readonly LogFormat[] = ['standard', 'json'];
 
 /** A message or field may repeat a caller's input, or come from a plugin. A stack trace fits. */
 export const TEXT_LENGTH_MAX = 8192;
@@ -32,37 +34,13 @@ const TAG: Readonly<Record<LogLevel, string>> = {
 
 /** Parses a level name, with Vault's aliases. Undefined if it is unknown. */
 export function parseLogLevel(name: string): LogLevel | undefined {
-  switch (name.trim().toLowerCase()) {
-    case 'trace':
-      return 'trace';
-    case 'debug':
-      return 'debug';
-    case '':
-    case 'info':
-    case 'notice':
-      return 'info';
-    case 'warn':
-    case 'warning':
-      return 'warn';
-    case 'err':
-    case 'error':
-      return 'error';
-    default:
-      return undefined;
-  }
+  return logLevelOf(name.trim() || 'info');
 }
 
 /** Parses a format name. Undefined if it is unknown. */
 export function parseLogFormat(name: string): LogFormat | undefined {
-  switch (name.trim().toLowerCase()) {
-    case '':
-    case 'standard':
-      return 'standard';
-    case 'json':
-      return 'json';
-    default:
-      return undefined;
-  }
+  const wanted = name.trim().toLowerCase() || 'standard';
+  return LOG_FORMATS.find((format) => format === wanted);
 }
 
 /** Formats a line, without the line break. Control characters are escaped, so that no value can forge a second line. */

@@ -1,6 +1,7 @@
 /** The memory that this process may use. Node.js reads only the process's own cgroup, and systemd sets limits on slices too. */
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
+import { undefinedOnError } from '@holdfast/api/values';
 
 /** The smallest of the machine's memory and all limits, bytes. */
 export function memoryBytes(): number {
@@ -32,10 +33,6 @@ export function cgroupLimits(read: (path: string) => string): readonly number[] 
 
 /** Reads a file of /proc or /sys. */
 export function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    // Another system, or a cgroup that the container does not show.
-    return '';
-  }
+  // Another system, or a cgroup that the container does not show.
+  return undefinedOnError(() => readFileSync(path, 'latin1')) ?? '';
 }

@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { messageOf } from '@holdfast/api/values';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
 import type { Clock, Log } from '@holdfast/core/base/env';
 import type { ServerConfig } from '../config/server-config.ts';
 import { descriptorLimit, openDescriptors } from './descriptors.ts';
@@ -113,11 +113,7 @@ function cachedClusterName({ clusterName, storage }: ServerConfig, log: Log): Cl
 
 /** A file that a crash has cut short lacks its line break. */
 function storedName(path: string): string | undefined {
-  try {
-    return /^(.+)\n$/.exec(readFileSync(path, 'utf8'))?.[1];
-  } catch {
-    return undefined;
-  }
+  return undefinedOnError(() => /^(.+)\n$/.exec(readFileSync(path, 'utf8'))?.[1]);
 }
 
 const NS_PER_MS = 1_000_000;

@@ -1,5 +1,6 @@
 /** Finds the process that listens on a port, for the error message of a server that cannot bind it. */
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
+import { undefinedOnError } from '@holdfast/api/values';
 import { readOrEmpty } from './memory-limit.ts';
 
 export type Holder = { readonly id: string; readonly name: string; readonly files: readonly string[] };
@@ -62,17 +63,9 @@ function collides(host: string, listed: string): boolean {
 }
 
 function list(path: string): readonly string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
+  return undefinedOnError(() => readdirSync(path)) ?? [];
 }
 
 function target(path: string): string {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return '';
-  }
+  return undefinedOnError(() => readlinkSync(path)) ?? '';
 }

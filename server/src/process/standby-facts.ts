@@ -74,10 +74,6 @@ async function certificateFacts(listener: string, file: string): Promise<HostFac
 }
 
 async function diskFacts(path: string): Promise<HostFacts['disk']> {
-  try {
-    const { bavail, bsize } = await statfs(path);
-    return { freeBytes: bavail * bsize };
-  } catch {
-    return undefined;
-  }
+  const disk = await statfs(path).catch(() => undefined);
+  return disk && { freeBytes: disk.bavail * disk.bsize };
 }

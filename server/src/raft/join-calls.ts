@@ -2,10 +2,11 @@
 import { readFile } from 'node:fs/promises';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
-import { text } from '@holdfast/core/base/bytes';
+import { tryText } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
+import { tryParseJson } from '@holdfast/core/base/json';
 import { badRequest, Fault } from '@holdfast/core/base/refusal';
-import type { ApiReply, RaftHost } from '@holdfast/core/cluster/raft/host';
+import type { RaftHost } from '@holdfast/core/cluster/raft/host';
 import type { JoinTarget, JoinTls } from '@holdfast/core/model/ha/join-target';
 import { leaderOrigin } from '../config/raft-stanza.ts';
 import { exchange } from '../outside/exchange.ts';
@@ -58,7 +59,7 @@ export const call: RaftHost['call'] = async ({ address, tls, path, body, timeout
       // A standby node that cannot forward names the active one.
       const next = reply.status === 307 ? URL.parse(String(reply.headers['location'])) : null;
       if (next?.protocol !== url.protocol || next.pathname !== url.pathname || redirects === REDIRECTS_MAX) {
-        return replyOf(reply.status, reply.body);
+        return { status: reply.status, json: tryParseJson(tryText(reply.body) ?? '') };
       }
       url = next;
     }
@@ -79,14 +80,6 @@ function originOf(address: string): string {
   const origin = leaderOrigin(address);
   if (origin === undefined) throw new Fault('"leader_api_addr" must be a URL such as "https://vault-1:8200"');
   return origin;
-}
-
-function replyOf(status: number, body: Uint8Array): ApiReply {
-  try {
-    return { status, json: JSON.parse(text(body)) };
-  } catch {
-    return { status, json: undefined };
-  }
 }
 
 async function trustOf(tls: JoinTls): Promise<Trust> {

@@ -6,6 +6,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { undefinedOnError } from '@holdfast/api/values';
 import { badRequest, type Refusal } from '@holdfast/core/base/refusal';
 import type { ArchiveFile, ArchiveRead, ForeignArchive } from '@holdfast/core/storage/archive/archive';
 import { paxSize, readTarHeader, TAR_BLOCK_BYTES, type TarMember, tarPadding } from './tar.ts';
@@ -77,11 +78,7 @@ class TarReader {
   }
 
   meta(): SnapshotMeta | undefined {
-    try {
-      return JSON.parse(String(this.#small.get('meta.json'))) ?? undefined;
-    } catch {
-      return undefined;
-    }
+    return undefinedOnError(() => JSON.parse(String(this.#small.get('meta.json'))) ?? undefined);
   }
 
   async foreign(): Promise<ForeignArchive | undefined> {

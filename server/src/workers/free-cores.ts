@@ -2,8 +2,8 @@
  * Measures how many CPU cores are not used by other processes, to decide whether another request worker would help. A tick is one
  * run of the caller's periodic load check.
  */
-import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
+import { readOrEmpty } from '../process/memory-limit.ts';
 
 /** Cumulative times in ms. `ofCores` is the busy time of the cores that this process may use, and `ofProcess` is its own CPU time. */
 export type CpuTimes = {
@@ -58,7 +58,7 @@ export class FreeCores {
  */
 function cpuTimes(): CpuTimes {
   const cores = availableParallelism();
-  const allowed = allowedIn(cpus(), processStatus());
+  const allowed = allowedIn(cpus(), readOrEmpty('/proc/self/status'));
   // Under a CPU quota, other processes do not consume this process's share, so they are not counted.
   const shared = allowed.length > cores ? [] : allowed;
   const { user, system } = process.cpuUsage();
@@ -78,13 +78,4 @@ export function allowedIn<Core>(cores: readonly Core[], status: string): readonl
     const [first = 0, last = first] = range.split('-').map(Number);
     return cores.slice(first, last + 1);
   });
-}
-
-function processStatus(): string {
-  try {
-    return readFileSync('/proc/self/status', 'latin1');
-  } catch {
-    // A sandbox hides it, or no descriptor is free.
-    return '';
-  }
 }

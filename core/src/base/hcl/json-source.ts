@@ -1,4 +1,5 @@
 /** Parses the JSON form of HCL (RFC 8259, with trailing commas allowed) into the same tree, with positions. */
+import { tryParseJson } from '../json.ts';
 import { HCL_DEPTH_MAX } from '../limits.ts';
 import type { Steps } from '../pace.ts';
 import { HclError, type HclItem, type HclObject, type HclPosition, type HclValue } from './ast.ts';
@@ -141,12 +142,8 @@ class JsonParser {
       at += char === '\\' ? 2 : 1;
     }
     this.#at = at + 1;
-    try {
-      const text: unknown = JSON.parse(this.#source.slice(start, at + 1));
-      if (typeof text === 'string') return text;
-    } catch {
-      // Fall through to the error below, which has the position.
-    }
+    const text = tryParseJson(this.#source.slice(start, at + 1));
+    if (typeof text === 'string') return text;
     throw new HclError('string contains an unknown escape or a control character', position);
   }
 }

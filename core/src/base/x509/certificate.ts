@@ -158,11 +158,6 @@ function subtrees(constraints: readonly Element[], which: number): Names {
 
 /** The string value of an extension, or '' if it holds another type. */
 export function extensionText({ value }: Extension): string {
-  try {
-    const [first] = partsOf(value);
-    return (first && stringOf(first)) ?? '';
-  } catch (failure) {
-    if (failure instanceof Malformed) return '';
-    throw failure;
-  }
+  const first = wellFormed(() => partsOf(value)[0]);
+  return (first && wellFormed(() => stringOf(first))) ?? '';
 }

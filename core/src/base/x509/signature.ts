@@ -6,7 +6,7 @@ import type { Env } from '../env.ts';
 import type { SignatureScheme } from '../keys.ts';
 import type { Signed } from './certificate.ts';
 import type { PublicKeyInfo } from './key-info.ts';
-import { context, Malformed, objectId, sequenceOf, wellFormed } from './values.ts';
+import { context, objectId, sequenceOf, wellFormed } from './values.ts';
 import { NULL, sequence, writeInteger, writeObjectId } from './write-values.ts';
 
 type Hash = 'sha2-256' | 'sha2-384' | 'sha2-512';
@@ -31,17 +31,14 @@ const SCHEMES: ReadonlyMap<string, SignatureScheme> = new Map<string, SignatureS
 ]);
 
 function schemeOf(algorithm: Signed['algorithm']): SignatureScheme | undefined {
-  try {
+  return wellFormed((): SignatureScheme | undefined => {
     const [id, parameters] = sequenceOf(algorithm);
     const name = objectId(id);
     if (name !== RSA_PSS) return SCHEMES.get(name);
     const hash = sequenceOf(parameters?.whole).find(({ tag }) => tag === context(0));
     const found = HASHES.get(objectId(sequenceOf(hash?.content)[0]));
     return found && { kind: 'rsa-pss', hash: found, saltLength: 'hash' };
-  } catch (failure) {
-    if (failure instanceof Malformed) return undefined;
-    throw failure;
-  }
+  });
 }
 
 /** Verifies a signed document. `publicKey` is SubjectPublicKeyInfo DER. Returns false for an unsupported algorithm. */

@@ -1,9 +1,9 @@
 /** Initializes an empty storage, sends the requests of the `initialize` stanzas through the pipeline, and revokes the root token. */
 import { isObject } from '@holdfast/api/values';
-import { text, wipe } from '../../base/bytes.ts';
+import { tryText, wipe } from '../../base/bytes.ts';
+import { tryParseJson } from '../../base/json.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
 import { firstUseOf } from '../../replication/link/first-use.ts';
-import type { HttpResult } from '../../requests/kernel/answer.ts';
 import { markFinished, UNFINISHED } from '../../storage/seal/self-init-marker.ts';
 import type { Vault } from '../vault.ts';
 import { conditionsHold, mayFail, requestOf, type Step, stepProblem } from './steps.ts';
@@ -72,7 +72,8 @@ async function runStep(vault: Vault, step: Step, sources: Sources, rootToken: st
   // OpenBao documents `data`, and has `map`.
   sources.requests.set(step.name, { operation, path, data, map: data });
   const answer = await vault.handle(request);
-  const response = jsonOf(answer);
+  // Undefined for an empty or raw body.
+  const response = tryParseJson(tryText(answer.body) ?? '');
   const { errors, warnings } = isObject(response) ? response : {};
   const log = sources.env.log.named('core');
   for (const warning of Array.isArray(warnings) ? warnings : [])
@@ -89,13 +90,4 @@ async function runStep(vault: Vault, step: Step, sources: Sources, rootToken: st
   const problem = [`status ${answer.status}`, ...reasons].join(': ').trim();
   if (!mayFail(step, sources)) throw new Fault(problem);
   log.write('warn', stepProblem(step, `${problem} (allow_failure is set)`));
-}
-
-/** Parses the body of a response. Undefined for an empty or raw one. */
-function jsonOf({ body }: HttpResult): unknown {
-  try {
-    return JSON.parse(text(body));
-  } catch {
-    return undefined;
-  }
 }

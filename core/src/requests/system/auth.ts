@@ -3,8 +3,7 @@ import { sysAuth, sysAuthMount, sysAuthTune } from '@holdfast/api/endpoints/sys-
 import { badRequest } from '../../base/refusal.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
-import { ignoredInConfig, ignoredPluginName } from '../../model/mounts/ineffective.ts';
-import { planMount, removeMount } from '../../model/mounts/lifecycle.ts';
+import { removeMount } from '../../model/mounts/lifecycle.ts';
 import { mountPath } from '../../model/mounts/mount-path.ts';
 import { runningPlugin } from '../../model/mounts/plugin-choice.ts';
 import { mountAt } from '../../model/mounts/table.ts';
@@ -16,7 +15,7 @@ import { mountInfo } from './mount-info.ts';
 import { mountListing } from './mount-listing.ts';
 import { subjectAt, subjectInTable } from './mount-subject.ts';
 import { tune, tuning } from './mounts/tune.ts';
-import { mountInput } from './mounts.ts';
+import { planEnabling } from './mounts.ts';
 
 type Call = SystemContext<typeof sysAuthMount>;
 
@@ -29,17 +28,7 @@ async function read({ tx, fields }: Call): Promise<Response> {
   return { data: mountInfo(mount, await runningPlugin(tx, mount)), topLevel: true };
 }
 
-const update = changingMount(async (call: Call) => ({
-  mount: await planMount(call.tx, mountDeps(call.core), await mountInput(call, 'auth')),
-  notices: [
-    ...ignoredInConfig(call.fields.config ?? {}, 'auth'),
-    ...ignoredPluginName(
-      call.fields.type ?? '',
-      call.fields.plugin_name,
-      call.fields.config?.['plugin_name'],
-    ),
-  ],
-}));
+const update = changingMount((call: Call) => planEnabling(call, 'auth'));
 
 async function remove({ tx, fields, core }: Call): Promise<Response> {
   await removeMount(tx, mountDeps(core), 'auth', fields.path);

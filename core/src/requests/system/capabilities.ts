@@ -14,43 +14,37 @@ import { capabilitiesOn } from './capabilities-on.ts';
 import { descendantNamed, namespaceAt } from './namespaces/given.ts';
 
 export const capabilitiesRoute = systemRoute(sysCapabilities, {
-  update: async ({ tx, fields, core, request }) => {
+  update: async (call) => {
+    const { tx, fields, core, request } = call;
     const { token } = fields;
     if (!token) throw badRequest('no token found');
     const entry = await tokenOrGuest(tx, core, (from) => lookupToken(from, tokenDeps(core), token));
     if (entry === undefined) throw badRequest('invalid token');
-    return capabilitiesOn(
-      { tx, fields, core, request },
-      entry,
-      await aclOfToken(tx, core, entry, request.charge),
-    );
+    return capabilitiesOn(call, entry, await aclOfToken(tx, core, entry, request.charge));
   },
 });
 
 export const capabilitiesAccessorRoute = systemRoute(sysCapabilitiesAccessor, {
-  update: async ({ tx, fields, core, request }) => {
+  update: async (call) => {
+    const { tx, fields, core, request } = call;
     const { accessor } = fields;
     if (!accessor) throw badRequest('missing accessor');
     const entry = await tokenOrGuest(tx, core, (from) => lookupByAccessor(from, tokenDeps(core), accessor));
     if (entry === undefined) throw badRequest('invalid accessor');
-    return capabilitiesOn(
-      { tx, fields, core, request },
-      entry,
-      await aclOfToken(tx, core, entry, request.charge),
-    );
+    return capabilitiesOn(call, entry, await aclOfToken(tx, core, entry, request.charge));
   },
 });
 
 export const capabilitiesSelfRoute = systemRoute(sysCapabilitiesSelf, {
-  update: async ({ caller, tx, fields, core, request }) => {
+  update: async (call) => {
+    const { caller, tx, fields } = call;
     if (caller === undefined) throw permissionDenied();
     const given = descendantNamed(fields.namespace);
-    if (given === '') return capabilitiesOn({ tx, fields, core, request }, caller.token, caller.acl);
+    if (given === '') return capabilitiesOn(call, caller.token, caller.acl);
     // An unknown namespace gets the same response, so that its name is not revealed.
     const below = await namespaceAt(tx, given);
     const acl = aclBelow(caller.acl, given);
-    if (below)
-      return capabilitiesOn({ tx: inNamespace(tx, below), fields, core, request }, caller.token, acl);
-    return capabilitiesOn({ tx, fields, core, request }, { ...caller.token, entityId: '' }, acl);
+    if (below) return capabilitiesOn({ ...call, tx: inNamespace(tx, below) }, caller.token, acl);
+    return capabilitiesOn(call, { ...caller.token, entityId: '' }, acl);
   },
 });

@@ -6,10 +6,10 @@ import {
   sysExportStart,
   sysExportUpdate,
 } from '@holdfast/api/endpoints/sys-export';
-import { EMPTY, fromBase64, wipe } from '../../base/bytes.ts';
+import { EMPTY, fromBase64 } from '../../base/bytes.ts';
 import { badRequest, deniedByPolicy } from '../../base/refusal.ts';
 import { NO_CONTENT } from '../../model/logical/request.ts';
-import { decodeShare } from '../../storage/seal/share-text.ts';
+import { decodeShare, withShare } from '../../storage/seal/share-text.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
 import type { ExportControl } from '../kernel/exports.ts';
 
@@ -66,8 +66,7 @@ export const exportUpdateRoute = systemRoute(sysExportUpdate, {
     const { fields, request } = context;
     const steps = requireExportControl(context).byNonce(fields.nonce);
     if (fields.key !== '') {
-      const share = decodeShare(fields.key);
-      await steps.submit(share, request.remoteAddress).finally(() => wipe(share));
+      await withShare(fields.key, (share) => steps.submit(share, request.remoteAddress));
     }
     return { data: steps.attempt() };
   },

@@ -17,11 +17,10 @@ export const LEASES_MAX = 10_000;
 
 /** Up to `limit` leases of `type`, which must be `irrevocable`; every other type is 404 as in Vault. */
 export async function leasesOfType(
-  context: SystemContext,
-  type: string | undefined,
+  context: SystemContext<typeof sysLeasesCount>,
   limit: number,
-  withDescendants: boolean,
 ): Promise<readonly ListedLease[]> {
+  const { type, include_child_namespaces: withDescendants } = context.fields;
   if (type?.toLowerCase() !== 'irrevocable') throw notFound();
   const { tx, request, env } = context;
   const { showsItem } = scanAccess(context);
@@ -47,12 +46,7 @@ function limitOf(text: string | undefined): number {
 
 export const leasesRoute = systemRoute(sysLeases, {
   async read(context) {
-    const leases = await leasesOfType(
-      context,
-      context.fields.type,
-      limitOf(context.fields.limit),
-      context.fields.include_child_namespaces,
-    );
+    const leases = await leasesOfType(context, limitOf(context.fields.limit));
     return { data: { lease_count: leases.length, leases } };
   },
 });
@@ -61,12 +55,7 @@ export const leasesRoute = systemRoute(sysLeases, {
 export const leasesCountRoute = systemRoute(sysLeasesCount, {
   async read(context) {
     const counts: Record<string, number> = {};
-    const leases = await leasesOfType(
-      context,
-      context.fields.type,
-      LEASES_MAX,
-      context.fields.include_child_namespaces,
-    );
+    const leases = await leasesOfType(context, LEASES_MAX);
     for (const { mount_id } of leases) counts[mount_id] = (counts[mount_id] ?? 0) + 1;
     return { data: { lease_count: leases.length, counts } };
   },

@@ -1,26 +1,10 @@
 /** sys/loggers, for all subsystems and for one. */
 import { sysLogger, sysLoggers } from '@holdfast/api/endpoints/sys-loggers';
 import type { LogLevel } from '../../base/env.ts';
+import { logLevelOf } from '../../base/log-level.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
-
-/** Log levels by name, with the aliases of Vault's configuration. */
-const LEVELS: ReadonlyMap<string, LogLevel> = new Map<string, LogLevel>([
-  ['trace', 'trace'],
-  ['debug', 'debug'],
-  ['notice', 'info'],
-  ['info', 'info'],
-  ['warn', 'warn'],
-  ['warning', 'warn'],
-  ['err', 'error'],
-  ['error', 'error'],
-]);
-
-/** Parses a log level; undefined for an unknown name. */
-export function logLevelOf(text: string): LogLevel | undefined {
-  return LEVELS.get(text.trim().toLowerCase());
-}
 
 function levelOf(text: string): LogLevel {
   const level = logLevelOf(text);

@@ -1,9 +1,9 @@
 /** sys/monitor: streams this node's log line by line, for as long as the caller's token is valid here. */
 import { sysMonitor } from '@holdfast/api/endpoints/sys-watching';
 import { EMPTY } from '../../base/bytes.ts';
+import { logLevelOf } from '../../base/log-level.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
-import { logLevelOf } from './loggers.ts';
 
 const read: SystemHandler<typeof sysMonitor> = async ({ core, fields }) => {
   const level = logLevelOf(fields.log_level || 'info');

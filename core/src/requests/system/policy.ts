@@ -1,11 +1,10 @@
 /** sys/policy and sys/policy/{name}: the old path of ACL policies. */
 import { sysPolicy, sysPolicyName } from '@holdfast/api/endpoints/sys-policies';
 import { paceOf } from '../../base/pace.ts';
-import { stopwatch } from '../../base/stopwatch.ts';
-import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
-import { deletePolicy, getPolicy, listLivePolicies } from '../../model/policy/policies.ts';
+import type { Response } from '../../model/logical/request.ts';
+import { getPolicy, listLivePolicies } from '../../model/policy/policies.ts';
 import { type SystemContext, systemRoute } from '../kernel/core.ts';
-import { checkedName, writePolicy } from './policies/acl.ts';
+import { removePolicy, writePolicy } from './policies/acl.ts';
 import { shownSettings } from './policies/acl-settings.ts';
 
 async function list({ tx, env }: Pick<SystemContext, 'tx' | 'env'>): Promise<Response> {
@@ -29,9 +28,5 @@ export const policyNameRoute = systemRoute(sysPolicyName, {
       ? writePolicy(call, rules, ["'rules' is deprecated, please use 'policy' instead"])
       : writePolicy(call, policy);
   },
-  delete: async ({ tx, fields, env }) => {
-    tx.afterCommit(stopwatch(env, 'vault.policy.delete_policy'));
-    await deletePolicy(tx, checkedName(fields.name));
-    return NO_CONTENT;
-  },
+  delete: removePolicy,
 });

@@ -2,7 +2,7 @@
 
 import { sysRaw } from '@holdfast/api/endpoints/sys-raw';
 import { withoutTrailingSlashes } from '@holdfast/api/text';
-import { text as decode, fromBase64Lines, toBase64, utf8 } from '../../base/bytes.ts';
+import { fromBase64Lines, toBase64, tryText, utf8 } from '../../base/bytes.ts';
 import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
 import { pageOf } from '../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../model/logical/request.ts';
@@ -40,12 +40,9 @@ async function read(call: Call): Promise<Response> {
   const base64 = isBase64(call.fields);
   const bytes = isStored(key) ? await call.tx.get(key) : undefined;
   if (bytes === undefined) throw notFound();
-  if (base64) return { data: { value: toBase64(bytes) } };
-  try {
-    return { data: { value: decode(bytes) } };
-  } catch {
-    throw badRequest('the entry is not text: read it with encoding=base64');
-  }
+  const value = base64 ? toBase64(bytes) : tryText(bytes);
+  if (value === undefined) throw badRequest('the entry is not text: read it with encoding=base64');
+  return { data: { value } };
 }
 
 async function write(call: Call): Promise<Response> {

@@ -1,9 +1,9 @@
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
-import { type Bytes, wipe } from '../../base/bytes.ts';
+import type { Bytes } from '../../base/bytes.ts';
 import { badRequest, Refusal } from '../../base/refusal.ts';
 import type { Response } from '../../model/logical/request.ts';
 import type { SealStatus } from '../../storage/seal/control.ts';
-import { decodeShare } from '../../storage/seal/share-text.ts';
+import { withShare } from '../../storage/seal/share-text.ts';
 import { type Core, type SystemHandler, systemRoute } from '../kernel/core.ts';
 import { sealStatusJson } from './seal-status.ts';
 
@@ -16,13 +16,10 @@ const update: SystemHandler<typeof sysUnseal> = async ({ core, fields }) => {
   if (fields.key === '') {
     throw badRequest("'key' must be specified in request body as JSON, or 'reset' set to true");
   }
-  const share = decodeShare(fields.key);
-  try {
-    const { reject_wrong_key: rejectsWrong, migrate, recover } = fields;
-    return await submit(core, share, () => core.seal.unseal(share, { rejectsWrong, migrate, recover }));
-  } finally {
-    wipe(share);
-  }
+  const { reject_wrong_key: rejectsWrong, migrate, recover } = fields;
+  return withShare(fields.key, (share) =>
+    submit(core, share, () => core.seal.unseal(share, { rejectsWrong, migrate, recover })),
+  );
 };
 
 export const unsealRoute = systemRoute(sysUnseal, { update });

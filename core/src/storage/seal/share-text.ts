@@ -1,6 +1,6 @@
 /** Shares as users submit them: hexadecimal or base64, 16 to 33 bytes as Vault allows. */
 import { pastedText } from '@holdfast/api/text';
-import { type Bytes, fromBase64, fromHex } from '../../base/bytes.ts';
+import { type Bytes, fromBase64, fromHex, wipe } from '../../base/bytes.ts';
 import { badRequest } from '../../base/refusal.ts';
 
 /** Vault's bounds: an AES-128 key, and an AES-256 key with an x coordinate. */
@@ -27,6 +27,16 @@ export function decodeShare(text: string): Bytes {
   const decoded = /^[A-Za-z0-9+/]*={0,2}$/.test(encoded) && encoded.length % 4 === 0 && fromBase64(encoded);
   if (!decoded) throw badRequest("'key' must be a valid hex or base64 string");
   return decoded;
+}
+
+/** Decodes a share for `use`, and wipes it afterwards. */
+export async function withShare<T>(text: string, use: (share: Bytes) => Promise<T>): Promise<T> {
+  const share = decodeShare(text);
+  try {
+    return await use(share);
+  } finally {
+    wipe(share);
+  }
 }
 
 /** Throws Refusal 400, with `prefix` before Vault's message, unless `share` has a valid length. */

@@ -1,5 +1,6 @@
 /** The wire format of AWS's Query APIs: a signed form, answered in XML. Signature and XML are the SDK's. */
 import { parseXML } from '@aws-sdk/xml-builder';
+import { undefinedOnError } from '@holdfast/api/values';
 import type { AwsKeys, AwsParameters, AwsService, AwsValue } from '@holdfast/core/base/aws';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { Hash } from '@smithy/core/serde';
@@ -44,9 +45,5 @@ export async function signedHeaders(
 
 /** Parses an XML body. Undefined for anything else. */
 export function xmlOf(body: Bytes): unknown {
-  try {
-    return parseXML(new TextDecoder().decode(body));
-  } catch {
-    return undefined;
-  }
+  return undefinedOnError(() => parseXML(new TextDecoder().decode(body)));
 }

@@ -4,6 +4,7 @@
  */
 import { isObject } from '@holdfast/api/values';
 import type { LogLevel } from '@holdfast/core/base/env';
+import { tryParseJson } from '@holdfast/core/base/json';
 import type { SpaceLevel } from './disk-space.ts';
 
 export type EtcdLine = {
@@ -47,10 +48,6 @@ export function suggestsDamage(fatalMessage: string, spaceLevel: SpaceLevel): bo
 }
 
 function parsed(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const entry: unknown = JSON.parse(text);
-    return isObject(entry) ? entry : undefined;
-  } catch {
-    return undefined;
-  }
+  const entry = tryParseJson(text);
+  return isObject(entry) ? entry : undefined;
 }

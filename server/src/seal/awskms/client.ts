@@ -7,6 +7,7 @@ import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
 import { getDefaultRoleAssumer } from '@aws-sdk/nested-clients/sts';
 import { messageOf } from '@holdfast/api/values';
+import type { AwsKeys } from '@holdfast/core/base/aws';
 import type { Bytes } from '@holdfast/core/base/bytes';
 import { fieldOf } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
@@ -23,7 +24,7 @@ import { quoted } from '../../outside/configured.ts';
 import { regionOfMachine } from '../../raft/discovery/aws-region.ts';
 import { kindOfStatus } from '../http.ts';
 import { decryptWithEither, type KeyService } from '../key-service.ts';
-import { type AwsConfig, type AwsKeys, regionOfArn } from './settings.ts';
+import { type AwsConfig, regionOfArn } from './settings.ts';
 
 /** Vault's default. */
 const DEFAULT_REGION = 'us-east-1';

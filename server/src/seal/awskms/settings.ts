@@ -1,12 +1,7 @@
 /** Parses the settings of `seal "awskms"`. */
+import type { AwsKeys } from '@holdfast/core/base/aws';
 import type { SealValues } from '../../config/seal-values.ts';
 import type { SealType } from '../seal-types.ts';
-
-export type AwsKeys = {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken?: string;
-};
 
 export type AwsRole = {
   readonly arn: string;

@@ -4,8 +4,10 @@
  */
 
 import type { PublicAddressCheck } from '@holdfast/api/hooks';
-import { type Bytes, text } from '../../../base/bytes.ts';
+import { objectOf } from '@holdfast/api/values';
+import { type Bytes, tryText } from '../../../base/bytes.ts';
 import type { Signal } from '../../../base/env.ts';
+import { tryParseJson } from '../../../base/json.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { DrContext } from '../../dr/context.ts';
 import type { PublicAddress } from './edge.ts';
@@ -45,11 +47,7 @@ export async function reachesRival(dr: DrContext, address: PublicAddress, signal
 }
 
 function fieldsOf(body: Bytes): Fields {
-  try {
-    return Object(JSON.parse(text(body)));
-  } catch {
-    return {};
-  }
+  return objectOf(tryParseJson(tryText(body) ?? ''));
 }
 
 function findingOf(own: RoleInEpoch, status: number, health: Fields): Finding {

@@ -9,7 +9,7 @@ import { suggestion } from '@holdfast/api/suggest';
 import { pastedText } from '@holdfast/api/text';
 import { isSetIn, unsupportedAt } from '@holdfast/api/unsupported-fields';
 import { isObject, parseBool } from '@holdfast/api/values';
-import { fromBase64, text, utf8 } from '../../../base/bytes.ts';
+import { fromBase64, tryText, utf8 } from '../../../base/bytes.ts';
 import { lowerUuid } from '../../../base/ids.ts';
 import {
   ENTITY_ID_FIELDS,
@@ -391,10 +391,5 @@ function holdsPrivateKey(value: unknown): boolean {
 function decodeBase64Pem(encoded: string): string {
   if (!encoded.startsWith(BASE64_PEM_PREFIX)) return '';
   const bytes = fromBase64(encoded.replaceAll(/\s/g, '').slice(0, DECODED_LENGTH_MAX));
-  try {
-    return bytes === undefined ? '' : text(bytes);
-  } catch {
-    // The decoder reports invalid text only by throwing.
-    return '';
-  }
+  return tryText(bytes) ?? '';
 }

@@ -6,10 +6,9 @@ import type {
   sysGenerateRootAttempt,
   sysGenerateRootUpdate,
 } from '@holdfast/api/endpoints/sys-generate-root';
-import { wipe } from '../../../base/bytes.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { TokenCeremony } from '../../../storage/seal/ceremonies.ts';
-import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
+import { shareText, withShare } from '../../../storage/seal/share-text.ts';
 import type { Core, SystemHandler } from '../../kernel/core.ts';
 import { type OpenableGroup, requireUnlessOpen } from '../required-token.ts';
 
@@ -52,16 +51,11 @@ export function updateHandler(group: OpenableGroup, find: FindCeremony): UpdateH
     const ceremony = find(context.core);
     await requireUnlessOpen(context, group);
     const { key, nonce } = context.fields;
-    const share = decodeShare(shareText(key));
-    try {
-      const deliver = 'deliver' in context.fields && context.fields.deliver === true;
-      const rejectsWrong = 'reject_wrong_key' in context.fields && context.fields.reject_wrong_key === true;
-      return {
-        bare: await ceremony.update(share, nonce, context.request.remoteAddress, deliver, rejectsWrong),
-      };
-    } finally {
-      wipe(share);
-    }
+    const deliver = 'deliver' in context.fields && context.fields.deliver === true;
+    const rejectsWrong = 'reject_wrong_key' in context.fields && context.fields.reject_wrong_key === true;
+    return withShare(shareText(key), async (share) => ({
+      bare: await ceremony.update(share, nonce, context.request.remoteAddress, deliver, rejectsWrong),
+    }));
   };
 }
 

@@ -2,6 +2,7 @@
 
 import { sysPoliciesAcl, sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { decodeText, withoutBom } from '@holdfast/api/text';
+import { undefinedOnError } from '@holdfast/api/values';
 import { fromBase64Lines } from '../../../base/bytes.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
@@ -44,15 +45,11 @@ export const policiesAclNameRoute = systemRoute(sysPoliciesAclName, {
   },
   update: (call) => writePolicy(call, call.fields.policy),
   patch: patchPolicy,
-  delete: async ({ tx, fields, env }) => {
-    tx.afterCommit(stopwatch(env, 'vault.policy.delete_policy'));
-    await deletePolicy(tx, checkedName(fields.name));
-    return NO_CONTENT;
-  },
+  delete: removePolicy,
 });
 
 /** The name in lower case. Refusal 400 when there is none. */
-export function checkedName(name: string): string {
+function checkedName(name: string): string {
   const lower = name.toLowerCase();
   if (lower === '') throw badRequest('policy name must be provided in the URL');
   return lower;
@@ -64,11 +61,7 @@ export function policyText(given: string | undefined): string {
   // Tools that write base64 break its lines.
   const bytes = fromBase64Lines(given);
   if (bytes === undefined) return withoutBom(given);
-  try {
-    return decodeText(bytes);
-  } catch {
-    return given;
-  }
+  return undefinedOnError(() => decodeText(bytes)) ?? given;
 }
 
 /** Stores a policy. Returns 204, or 200 with warnings. */
@@ -88,6 +81,12 @@ export async function writePolicy(
     [...renamed, ...remarks, ...warnings],
     [...resetWarnings(fields, before, settings), ...(await invisibleIn(call, text))],
   );
+}
+
+export async function removePolicy({ tx, fields, env }: PolicyCall): Promise<Response> {
+  tx.afterCommit(stopwatch(env, 'vault.policy.delete_policy'));
+  await deletePolicy(tx, checkedName(fields.name));
+  return NO_CONTENT;
 }
 
 /** Patches a policy, with OpenBao's status codes. */

@@ -11,18 +11,14 @@ import {
 import { toBase64, toHex, wipe } from '../../../base/bytes.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import type { RekeyResult, RekeyStatus } from '../../../storage/seal/ceremonies.ts';
-import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
+import { shareText, withShare } from '../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { atRekey, atRotate, type RekeyHandler } from './path-styles.ts';
 
-const update: RekeyHandler<typeof sysRekeyUpdate> = async (context, rekey) => {
-  const { fields, request } = context;
-  const share = decodeShare(shareText(fields.key));
-  try {
-    return rekeyResponse(await rekey.update(share, fields.nonce, request.remoteAddress));
-  } finally {
-    wipe(share);
-  }
+const update: RekeyHandler<typeof sysRekeyUpdate> = async ({ fields, request }, rekey) => {
+  return withShare(shareText(fields.key), async (share) =>
+    rekeyResponse(await rekey.update(share, fields.nonce, request.remoteAddress)),
+  );
 };
 
 /** Formats the progress of a rekey, or its result with the new key shares, which are then wiped. */

@@ -8,8 +8,7 @@ import {
   sysRotateRecoveryVerify,
   sysRotateRootVerify,
 } from '@holdfast/api/endpoints/sys-rekey';
-import { wipe } from '../../../base/bytes.ts';
-import { decodeShare, shareText } from '../../../storage/seal/share-text.ts';
+import { shareText, withShare } from '../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { atRekey, atRotate, type RekeyHandler } from './path-styles.ts';
 
@@ -17,14 +16,10 @@ const read: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({
   bare: await rekey.verification(),
 });
 
-const update: RekeyHandler<typeof sysRekeyVerify> = async (context, rekey) => {
-  const { fields, request } = context;
-  const share = decodeShare(shareText(fields.key));
-  try {
-    return { bare: await rekey.verify(share, fields.nonce, request.remoteAddress) };
-  } finally {
-    wipe(share);
-  }
+const update: RekeyHandler<typeof sysRekeyVerify> = async ({ fields, request }, rekey) => {
+  return withShare(shareText(fields.key), async (share) => ({
+    bare: await rekey.verify(share, fields.nonce, request.remoteAddress),
+  }));
 };
 
 const restart: RekeyHandler<typeof sysRekeyVerify> = async (_context, rekey) => ({

@@ -9,21 +9,15 @@ import {
   sysReplicationDrLostRekeyCarryOver,
   sysReplicationDrLostRekeyConfirm,
 } from '@holdfast/api/endpoints/sys-replication-lost-rekey';
-import { wipe } from '../../../../base/bytes.ts';
 import { badRequest } from '../../../../base/refusal.ts';
-import { decodeShare, shareText } from '../../../../storage/seal/share-text.ts';
+import { shareText, withShare } from '../../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { requireUnlessOpen } from '../../required-token.ts';
-import { checkListener } from '../status.ts';
+import { statusHandler } from '../status.ts';
 import { checkExactParameters } from './exact-parameters.ts';
 
 export const lostRekeyRoutes = [
-  systemRoute(sysReplicationDrLostRekey, {
-    async read(call) {
-      await checkListener(call);
-      return { data: await call.core.replication.lostRekey.status() };
-    },
-  }),
+  systemRoute(sysReplicationDrLostRekey, { read: statusHandler(({ lostRekey }) => lostRekey.status()) }),
   systemRoute(sysReplicationDrLostRekeyCarryOver, {
     async update(call) {
       const { core, fields, request } = call;
@@ -37,12 +31,9 @@ export const lostRekeyRoutes = [
   systemRoute(sysReplicationDrLostRekeyConfirm, {
     async update(call) {
       await requireUnlessOpen(call, 'generate-operation-token');
-      const share = decodeShare(shareText(call.fields.key));
-      try {
-        return { data: await call.core.replication.lostRekey.confirm(share, call.request.remoteAddress) };
-      } finally {
-        wipe(share);
-      }
+      return withShare(shareText(call.fields.key), async (share) => ({
+        data: await call.core.replication.lostRekey.confirm(share, call.request.remoteAddress),
+      }));
     },
   }),
 ];

@@ -2,14 +2,11 @@ import { sysReplicationDrServingCluster } from '@holdfast/api/endpoints/sys-repl
 import { sysReplicationDrServing } from '@holdfast/api/endpoints/sys-replication-status';
 import { notFound } from '../../../../base/refusal.ts';
 import { systemRoute } from '../../../kernel/core.ts';
-import { checkListener } from '../status.ts';
+import { checkListener, statusHandler } from '../status.ts';
 
 /** Reports which cluster of the replication set is the active primary. It also works on a sealed node. */
 export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
-  async read(context) {
-    await checkListener(context);
-    return { data: await context.core.replication.whoServes() };
-  },
+  read: statusHandler((replication) => replication.whoServes()),
 });
 
 /**

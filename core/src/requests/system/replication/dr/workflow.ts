@@ -1,12 +1,14 @@
-/** The handlers that the DR workflows (failover, switchover, failback and follow) share. */
+/** The endpoints of the DR workflows: failover, switchover, failback and follow. */
 
 import {
   sysReplicationDrFailback,
   sysReplicationDrFailover,
+  sysReplicationDrFollow,
+  sysReplicationDrSwitchover,
 } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Workflow } from '@holdfast/api/failover';
 import { accessQuestion } from '../../../kernel/authorization/access-question.ts';
-import type { SystemContext } from '../../../kernel/core.ts';
+import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
 import { connectOptions } from '../connect-options.ts';
 import { checkListener } from '../status.ts';
 import { checkExactParameters } from './exact-parameters.ts';
@@ -35,8 +37,15 @@ const UNSET = {
   client_key_pem: '',
 };
 
+export const workflowRoutes = [
+  systemRoute(sysReplicationDrFailback, workflowHandlers('failback')),
+  systemRoute(sysReplicationDrFailover, workflowHandlers('failover')),
+  systemRoute(sysReplicationDrFollow, workflowHandlers('follow')),
+  systemRoute(sysReplicationDrSwitchover, workflowHandlers('switchover')),
+];
+
 /** Builds the handlers of one workflow. A read or a dry run returns its plan, and any other write runs it. */
-export function workflowHandlers(workflow: Workflow) {
+function workflowHandlers(workflow: Workflow) {
   const plan = async ({ core, fields }: Call) => ({
     data: await core.replication.workflows.plan(workflow, fields.cluster ?? ''),
   });

@@ -3,10 +3,9 @@
  * cancels it.
  */
 import { sysStorageRaftConversion } from '@holdfast/api/endpoints/sys-storage-raft';
-import { wipe } from '../../../../base/bytes.ts';
 import { notFound } from '../../../../base/refusal.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
-import { decodeShare, shareText } from '../../../../storage/seal/share-text.ts';
+import { shareText, withShare } from '../../../../storage/seal/share-text.ts';
 import { systemRoute } from '../../../kernel/core.ts';
 import { conversionsOf } from './restore-from.ts';
 
@@ -17,12 +16,9 @@ export const storageRaftConversionRoute = systemRoute(sysStorageRaftConversion, 
     return { data };
   },
   async update({ core, fields }) {
-    const share = decodeShare(shareText(fields.key));
-    try {
-      return { data: await conversionsOf(core).submit(fields.id, share) };
-    } finally {
-      wipe(share);
-    }
+    return {
+      data: await withShare(shareText(fields.key), (share) => conversionsOf(core).submit(fields.id, share)),
+    };
   },
   async delete({ core, fields }) {
     await conversionsOf(core).cancel(fields.id);

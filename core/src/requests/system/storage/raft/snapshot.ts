@@ -37,29 +37,23 @@ export const storageRaftSnapshotRoute = systemRoute(sysStorageRaftSnapshot, {
     });
     return { raw: { contentType: 'application/gzip', bytes: EMPTY, archive } };
   },
-  update: ({ core, request, caller, fields }) =>
-    restoreFrom(
-      { core, request, caller },
-      {
-        force: false,
-        keepsKeys: fields.keep_keys,
-        revivesCredentials: fields.revive_credentials,
-      },
-    ),
+  update: (call) =>
+    restoreFrom(call, {
+      force: false,
+      keepsKeys: call.fields.keep_keys,
+      revivesCredentials: call.fields.revive_credentials,
+    }),
 });
 
 /** sys/storage/raft/snapshot-force: restores an uploaded snapshot with `force`, which a snapshot of Vault or OpenBao needs. */
 export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotForce, {
-  update: ({ core, request, caller, fields }) =>
-    restoreFrom(
-      { core, request, caller },
-      {
-        force: true,
-        keepsKeys: 'keep_keys' in request.query,
-        revivesCredentials: fields.revive_credentials,
-        replacesOriginal: fields.replace_original,
-      },
-    ),
+  update: (call) =>
+    restoreFrom(call, {
+      force: true,
+      keepsKeys: 'keep_keys' in call.request.query,
+      revivesCredentials: call.fields.revive_credentials,
+      replacesOriginal: call.fields.replace_original,
+    }),
 });
 
 /**
@@ -67,23 +61,20 @@ export const storageRaftSnapshotForceRoute = systemRoute(sysStorageRaftSnapshotF
  * instead of blocking the restore.
  */
 export const storageRaftSnapshotConvertRoute = systemRoute(sysStorageRaftSnapshotConvert, {
-  async update({ core, request, caller, fields }) {
-    await convertFrom(
-      { core, request, caller },
-      {
-        isDryRun: false,
-        keepsClosed: fields.keep_closed,
-        replacesOriginal: fields.replace_original,
-      },
-    );
+  async update(call) {
+    await convertFrom(call, {
+      isDryRun: false,
+      keepsClosed: call.fields.keep_closed,
+      replacesOriginal: call.fields.replace_original,
+    });
     return NO_CONTENT;
   },
 });
 
 /** Reports what the restore of an uploaded Vault or OpenBao snapshot would convert, without changing anything. */
 export const storageRaftSnapshotDryRunRoute = systemRoute(sysStorageRaftSnapshotDryRun, {
-  update: async ({ core, request, caller, fields }) => ({
-    data: await convertFrom({ core, request, caller }, { isDryRun: true, keepsClosed: fields.keep_closed }),
+  update: async (call) => ({
+    data: await convertFrom(call, { isDryRun: true, keepsClosed: call.fields.keep_closed }),
   }),
 });
 
