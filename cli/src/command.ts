@@ -1,6 +1,6 @@
 /**
- * How a command is declared: one object in one file, named `noun/verb.ts` below `commands/`. The registry lists the commands, and
- * loads one only when it is run or its help is shown.
+ * How a command is declared: one object below `commands/`. The short commands of a noun share `noun.ts`, and a long one has
+ * `noun/verb.ts`. The registry lists the commands, and loads one only when it is run or its help is shown.
  */
 import type { Client } from './client/client.ts';
 import type { Flags, FlagValues } from './flags/flag.ts';

@@ -1,4 +1,6 @@
-import { group } from '../command.ts';
+/** The commands that print the CLI's own configuration. */
+
+import { command, group } from '../command.ts';
 
 export const print = group({
   name: 'print',
@@ -12,4 +14,22 @@ Usage: {program} print <subcommand>
 
       $ {program} print token
 `,
+});
+
+/** `print token`: the token that commands would send. */
+export const printToken = command({
+  name: 'print token',
+  synopsis: 'Prints the token currently in use',
+  help: `
+Usage: {program} print token
+
+  Prints the token that commands use: VAULT_TOKEN if it is set, otherwise the
+  token stored by "{program} login".
+
+      $ {program} print token
+`,
+  async run(call) {
+    call.terminal.output((await call.connect()).settings.token);
+    return 0;
+  },
 });

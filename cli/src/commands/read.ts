@@ -3,7 +3,7 @@ import { sanitizePath } from '../client/address.ts';
 import { command } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
 import { queryValues } from '../input/key-values.ts';
-import { printSecret, printSecretField } from '../output/print.ts';
+import { printSecretOrField } from '../output/print.ts';
 import { snapshotFlag, snapshotQuery } from './recover/snapshot-flag.ts';
 
 export const read = command({
@@ -45,8 +45,6 @@ Usage: {program} read [options] PATH [K=V...]
     }
     const secret = await orFail(`Error reading ${path}`, client.read(path, query));
     if (secret === undefined) throw new Failure(2, `No value found at ${path}`);
-    return call.field === ''
-      ? printSecret(call.terminal, secret)
-      : printSecretField(call.terminal, secret, call.field);
+    return printSecretOrField(call, secret);
   },
 });

@@ -9,7 +9,7 @@ import { Failure, RequestError } from '../failure.ts';
 import { flags } from '../flags/flag.ts';
 import { confirmUnlessVault, yesFlag } from '../input/confirmation.ts';
 import { keyValues } from '../input/key-values.ts';
-import { printSecret, printSecretField } from '../output/print.ts';
+import { printSecret, printSecretOrField } from '../output/print.ts';
 import { awaitsMfa, completeMfa } from './login/mfa.ts';
 import { questionBeforeWrite } from './replacements.ts';
 
@@ -91,9 +91,7 @@ export async function printWritten(
     if (call.terminal.format === 'table') call.terminal.output(done);
     return 0;
   }
-  return call.field === ''
-    ? printSecret(call.terminal, secret)
-    : printSecretField(call.terminal, secret, call.field);
+  return printSecretOrField(call, secret);
 }
 
 /** Prints why a write failed, and any warnings of a 404. Rethrows an error that is not a server response. */

@@ -1,6 +1,6 @@
 /** Prints a command's result in the requested format. */
 import { parseSecret, type Secret, secretStruct } from '../client/secret.ts';
-import type { ExitCode } from '../command.ts';
+import type { BaseCall, ExitCode } from '../command.ts';
 import { shortDuration } from '../flags/duration.ts';
 import type { Terminal } from '../terminal.ts';
 import { goQuotedList, goTime, goValue } from './go-format.ts';
@@ -19,6 +19,14 @@ export function printSecret(terminal: Terminal, secret: Secret | undefined): Exi
   if (secret === undefined) return 0;
   printWarnings(terminal, secret);
   return printRows(terminal, secretRows(secret));
+}
+
+/** Prints a response, or only the field that -field names. */
+export function printSecretOrField(
+  { terminal, field }: Pick<BaseCall, 'terminal' | 'field'>,
+  secret: Secret | undefined,
+): ExitCode {
+  return secret && field !== '' ? printSecretField(terminal, secret, field) : printSecret(terminal, secret);
 }
 
 /** Prints any data. In table format, a map becomes key-value rows. */

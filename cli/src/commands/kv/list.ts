@@ -1,4 +1,5 @@
-/** `kv list PATH`: the names of keys below a path. */
+/** The commands that list keys. */
+
 import { exactly } from '../../arguments.ts';
 import { sanitizePath } from '../../client/address.ts';
 import { type BaseCall, command } from '../../command.ts';
@@ -6,8 +7,10 @@ import { Failure, orFail } from '../../failure.ts';
 import type { FlagValues } from '../../flags/flag.ts';
 import { printListed } from '../list.ts';
 import { snapshotFlag, snapshotQuery } from '../recover/snapshot-flag.ts';
+import { scanFlags, scanQuery } from '../scan.ts';
 import { locate, mountFlag } from './mount.ts';
 
+/** `kv list PATH`: the names of keys below a path. */
 export const kvList = command({
   name: 'kv list',
   synopsis: 'List data or secrets',
@@ -38,7 +41,7 @@ Usage: {program} kv list [options] PATH
 });
 
 /** Connects, and finds the API path that lists the folder of the arguments. */
-export async function listedFolder(
+async function listedFolder(
   call: BaseCall & { readonly flags: FlagValues<typeof mountFlag & typeof snapshotFlag> },
 ) {
   const whole = call.args.length === 0 && call.flags.mount !== '';
@@ -49,3 +52,28 @@ export async function listedFolder(
   const path = location.versioned ? location.path('metadata') : location.plainPath;
   return { client, path, snapshot };
 }
+
+/** `kv scan PATH`: the keys below a path and all its folders. */
+export const kvScan = command({
+  name: 'kv scan',
+  synopsis: 'List secrets recursively',
+  help: `
+Usage: {program} kv scan [options] PATH
+
+  Lists the keys under a path and all its folders. With -mount, PATH is
+  optional. The token needs the capability "scan".
+
+      $ {program} kv scan -mount=secret
+`,
+  flags: { ...mountFlag, ...scanFlags },
+  flagsTitle: 'Common Options',
+  output: ['format'],
+  async run(call) {
+    const { client, path } = await listedFolder(call);
+    return printListed(
+      call,
+      path,
+      await orFail(`Error scanning ${path}`, client.scan(path, scanQuery(call.flags))),
+    );
+  },
+});

@@ -5,7 +5,7 @@ import { command } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { keyValues } from '../../input/key-values.ts';
-import { printSecret, printSecretField } from '../../output/print.ts';
+import { printSecretOrField } from '../../output/print.ts';
 import { printRefused } from '../write.ts';
 import { locate, mountFlag } from './mount.ts';
 import { printVersion } from './print.ts';
@@ -62,8 +62,6 @@ Usage: {program} kv put [options] KEY [DATA]
       return 0;
     }
     if (location.versioned) return printVersion(call, path, secret);
-    return call.field === ''
-      ? printSecret(call.terminal, secret)
-      : printSecretField(call.terminal, secret, call.field);
+    return printSecretOrField(call, secret);
   },
 });

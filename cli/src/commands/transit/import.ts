@@ -1,7 +1,9 @@
-/** `transit import PATH KEY`: imports an external key into the engine. */
+/** The commands that import a key, or a version of one. */
+
 import { command } from '../../command.ts';
 import { importKey } from './wrapped-key.ts';
 
+/** `transit import PATH KEY`: imports an external key into the engine. */
 export const transitImport = command({
   name: 'transit import',
   synopsis: 'Import a key into the Transit secrets engines',
@@ -19,4 +21,19 @@ Usage: {program} transit import PATH KEY [options...]
   are settings of the key.
 `,
   run: (call) => importKey(call, 'import'),
+});
+
+/** `transit import-version PATH KEY`: imports key material as the newest version of a previously imported key. */
+export const transitImportVersion = command({
+  name: 'transit import-version',
+  synopsis: 'Import key material into a new key version in the Transit secrets engines',
+  help: `
+Usage: {program} transit import-version PATH KEY [options...]
+
+  Adds a version to a key that was imported. PATH is the path of the key; KEY
+  is as in "{program} transit import".
+
+      $ {program} transit import-version transit/keys/my-key @new-key.pem
+`,
+  run: (call) => importKey(call, 'import_version'),
 });

@@ -1,10 +1,14 @@
-/** `operator raft snapshot load`: makes a snapshot or a backup readable beside the live data. */
+/** The commands that load a snapshot beside the live data, and unload it. */
+
+import { OVERRIDES } from '@holdfast/api/overrides';
+import { exactly } from '../../../../arguments.ts';
 import type { Client } from '../../../../client/client.ts';
 import { EMPTY_SECRET, parseSecret, type Secret } from '../../../../client/secret.ts';
 import { type Call, command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
+import { flags } from '../../../../flags/flag.ts';
 import { keyValues } from '../../../../input/key-values.ts';
-import { printSecret, printSecretField } from '../../../../output/print.ts';
+import { printSecretOrField } from '../../../../output/print.ts';
 import { textOf } from '../../../../output/tree.ts';
 import { backupFlags, LOADED_PATH, loadBackup } from '../../../recover/loaded.ts';
 import { pointInTime } from '../../../recover/point-in-time.ts';
@@ -13,6 +17,7 @@ import { sendFile, sourceFile } from './source-file.ts';
 
 const FAILED = 'Error loading the snapshot';
 
+/** `operator raft snapshot load`: makes a snapshot or a backup readable beside the live data. */
 export const snapshotLoad = command({
   name: 'operator raft snapshot load',
   synopsis: 'Loads a snapshot or backup for the recovery of single items',
@@ -42,9 +47,7 @@ Usage: {program} operator raft snapshot load [options] [FILE | K=V...]
     const isAutomated = call.args.some((arg) => /^(?:auto_snapshot_config|url)=/.test(arg));
     const load = time !== '' ? fromBackup : isAutomated ? fromUrl : fromFile;
     const loaded = (await load(call, await call.connect())) ?? EMPTY_SECRET;
-    return call.field === ''
-      ? printSecret(call.terminal, loaded)
-      : printSecretField(call.terminal, loaded, call.field);
+    return printSecretOrField(call, loaded);
   },
 });
 
@@ -80,3 +83,29 @@ async function fromFile(call: Load, client: Client): Promise<Secret | undefined>
     sent.then(({ body }) => parseSecret(body)),
   );
 }
+
+/** `operator raft snapshot unload ID`: deletes the server's copy of a loaded snapshot. */
+export const snapshotUnload = command({
+  name: 'operator raft snapshot unload',
+  synopsis: 'Unloads a loaded snapshot',
+  help: `
+Usage: {program} operator raft snapshot unload [options] SNAPSHOT_ID
+
+  Frees the disk space of a loaded snapshot. Backups and recovered items are
+  not affected.
+
+      $ {program} list sys/storage/raft/snapshot-load
+      $ {program} operator raft snapshot unload SNAPSHOT_ID
+`,
+  flags: flags({ force: { kind: 'bool', usage: OVERRIDES.unload } }),
+  output: ['format'],
+  async run(call) {
+    const id = exactly(1, call.args).trim();
+    if (!/^[\w-]+$/.test(id)) throw new Failure(1, 'Invalid snapshot ID');
+    const client = await call.connect();
+    const query = call.flags.force ? { force: 'true' } : {};
+    await orFail('Error unloading the snapshot', client.delete(`${LOADED_PATH}/${id}`, query));
+    if (call.terminal.format === 'table') call.terminal.output(`Success! Unloaded the snapshot ${id}`);
+    return 0;
+  },
+});
