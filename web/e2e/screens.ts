@@ -1407,5 +1407,5 @@ export const SCREENS: readonly Screen[] = [
 /** All URLs of the interface, read from `routes.tsx`. */
 export function allRoutes(): readonly string[] {
   const source = readFileSync(new URL('../src/routes.tsx', import.meta.url), 'utf8');
-  return [...source.matchAll(/\bpath: '([^']+)'/g)].map((found) => found[1] ?? '');
+  return [...source.matchAll(/'(\/[^']*)'/g)].map((found) => found[1] ?? '');
 }

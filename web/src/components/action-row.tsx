@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import { Card } from './page.tsx';
 
 /** One row in a list of actions, with a sentence on what it does. */
 export function ActionRow({
@@ -18,5 +19,14 @@ export function ActionRow({
       </div>
       {children}
     </div>
+  );
+}
+
+/** A card that holds only action rows. */
+export function ActionsCard({ title, children }: { readonly title: string; readonly children: ReactNode }) {
+  return (
+    <Card title={title}>
+      <div className="actions-list">{children}</div>
+    </Card>
   );
 }

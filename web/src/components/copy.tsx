@@ -14,7 +14,6 @@ export function CopyButton({
   copied,
   secret = false,
   kind = 'secondary',
-  onCopied,
 }: {
   readonly text: string;
   readonly label: ReactNode;
@@ -22,7 +21,6 @@ export function CopyButton({
   readonly copied: string;
   readonly secret?: boolean;
   readonly kind?: ButtonKind;
-  readonly onCopied?: () => void;
 }) {
   const [statusText, setStatusText] = useState('');
   useEffect(() => {
@@ -34,7 +32,6 @@ export function CopyButton({
     try {
       await copyTo(browserClipboard(), text, secret);
       setStatusText(copied);
-      onCopied?.();
     } catch {
       setStatusText('The browser does not allow copying here: select the text and copy it.');
     }

@@ -25,7 +25,6 @@ export function DeleteAction({
     <ActionRow title="Delete" text={text}>
       <ActionButton
         label={`Delete ${what}`}
-        kind="danger"
         danger
         why={why}
         title={`Delete ${name}?`}

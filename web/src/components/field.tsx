@@ -18,7 +18,7 @@ export type FieldProps = {
   readonly help?: ReactNode;
   readonly error?: string | undefined;
   /** Shown beside the label. */
-  readonly optional?: boolean;
+  readonly optional?: boolean | undefined;
 };
 
 type Ids = { readonly id: string; readonly 'aria-describedby': string | undefined };
@@ -73,7 +73,7 @@ export function TextField({
   ...rest
 }: TextProps & Native<InputHTMLAttributes<HTMLInputElement>> & { readonly note?: ReactNode }) {
   return (
-    <Field {...definedProps({ label, help, error, optional })} note={note}>
+    <Field {...{ label, help, error, optional }} note={note}>
       {(ids) => (
         <input
           type="text"
@@ -103,7 +103,7 @@ export function SecretField({
   const [shown, setShown] = useState(false);
   const [change, edgeNote] = useWhitespaceNote(value, onChange);
   return (
-    <Field {...definedProps({ label, help, error, optional })} note={edgeNote}>
+    <Field {...{ label, help, error, optional }} note={edgeNote}>
       {(ids) => (
         <span className="secret-input">
           <input
@@ -146,7 +146,7 @@ export function TextArea({
   ...rest
 }: TextProps & Native<TextareaHTMLAttributes<HTMLTextAreaElement>>) {
   return (
-    <Field {...definedProps({ label, help, error, optional })}>
+    <Field {...{ label, help, error, optional }}>
       {(ids) => (
         <textarea
           rows={4}
@@ -176,7 +176,7 @@ export function SelectField({
   ...rest
 }: TextProps & { readonly options: readonly Option[] } & Native<SelectHTMLAttributes<HTMLSelectElement>>) {
   return (
-    <Field {...definedProps({ label, help, error, optional })}>
+    <Field {...{ label, help, error, optional }}>
       {(ids) => (
         <select {...rest} {...ids} value={value} onChange={(event) => onChange(event.target.value)}>
           {options.map((option) => (
@@ -261,19 +261,4 @@ export function RadioCards({
 
 function shownHelp(label: string, help: ReactNode): ReactNode {
   return typeof help === 'string' ? helpBeyond(label, help) : help;
-}
-
-/** `exactOptionalPropertyTypes` requires undefined properties to be omitted. */
-function definedProps(props: {
-  label: string;
-  help: ReactNode | undefined;
-  error: string | undefined;
-  optional: boolean | undefined;
-}): FieldProps {
-  return {
-    label: props.label,
-    ...(props.help !== undefined && { help: props.help }),
-    ...(props.error !== undefined && { error: props.error }),
-    ...(props.optional !== undefined && { optional: props.optional }),
-  };
 }

@@ -38,8 +38,7 @@ export function FieldInput(props: FieldInputProps) {
   if (field.type === 'bool') {
     return <CheckboxField label={label} help={help} checked={value === true} onChange={onChange} />;
   }
-  const shared = { label, help, error, optional, name, value: String(value), onChange };
-  const given = error === undefined ? { ...shared, error: undefined } : shared;
+  const given = { label, help, error, optional, name, value: String(value), onChange };
   if (reference !== undefined && field.type === 'list') {
     // The form keeps a list as lines.
     const text = given.value.replaceAll('\n', ', ');

@@ -67,3 +67,9 @@ export function bindField<T extends object, K extends keyof T & string>(
 function sameJson(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
+
+/** As `bindField`, for a checkbox. */
+export function bindCheckbox<T extends object, K extends keyof T & string>(typed: DraftState<T>, name: K) {
+  const { value, onChange } = bindField(typed, name);
+  return { checked: value, onChange };
+}

@@ -126,7 +126,6 @@ export function StaticPassword({ rotate, ...source }: Source & { readonly rotate
         </Button>
         <ActionButton
           label="Rotate now"
-          kind="secondary"
           why={whyNot(rotation, 'update')}
           title={`Rotate the password of ${name}?`}
           confirm="Rotate"

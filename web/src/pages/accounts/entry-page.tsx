@@ -8,8 +8,9 @@ import { call, type Json } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { folderOf } from '../../declared.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import type { SummaryProps } from '../../forms/summary-rows.tsx';
@@ -84,22 +85,20 @@ function EntryDetails<K extends Kind>({
           >
             {(editing, stored) => <Form {...editing} {...{ mount, name, kind }} data={stored} />}
           </SummaryCard>
-          <Card title={`Actions for this ${kind.one}`}>
-            <div className="actions-list">
-              <DeleteAction
-                what={kind.one}
-                name={name}
-                text={kind.afterDeletion}
-                why={whyNot(request, 'delete')}
-                act={async () => {
-                  await call(kind.item, 'delete', { name }, { mount });
-                  go(back);
-                }}
-              >
-                {kind.afterDeletion}
-              </DeleteAction>
-            </div>
-          </Card>
+          <ActionsCard title={`Actions for this ${kind.one}`}>
+            <DeleteAction
+              what={kind.one}
+              name={name}
+              text={kind.afterDeletion}
+              why={whyNot(request, 'delete')}
+              act={async () => {
+                await call(kind.item, 'delete', { name }, { mount });
+                go(back);
+              }}
+            >
+              {kind.afterDeletion}
+            </DeleteAction>
+          </ActionsCard>
         </>
       )}
     </>

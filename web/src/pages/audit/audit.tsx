@@ -62,7 +62,6 @@ export default function AuditDevices() {
               <td>
                 <ActionButton
                   label="Disable"
-                  kind="danger"
                   danger
                   why={whyNot(requestOf(path), 'delete', 'sudo')}
                   title={`Disable ${path}?`}

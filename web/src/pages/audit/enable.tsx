@@ -6,7 +6,7 @@ import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Notice, PageHeader } from '../../components/page.tsx';
-import { bindField, useDraft } from '../../leaving/use-draft.ts';
+import { bindCheckbox, bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { LOCAL_HELP } from '../secrets/mounts.ts';
 import { checkPath } from '../secrets/path.ts';
@@ -144,12 +144,7 @@ export default function EnableDevice() {
             </>
           )}
           <TextField label="Description" optional {...bindField(typed, 'description')} />
-          <CheckboxField
-            label="Local"
-            help={LOCAL_HELP}
-            checked={local}
-            onChange={bindField(typed, 'local').onChange}
-          />
+          <CheckboxField label="Local" help={LOCAL_HELP} {...bindCheckbox(typed, 'local')} />
           <details className="more">
             <summary>More options</summary>
             <div className="stack">
@@ -164,21 +159,18 @@ export default function EnableDevice() {
                   <CheckboxField
                     label="Skip the test message"
                     help="Enables the device even if its collector is down. Without another device, requests fail until it is up."
-                    checked={skipTest}
-                    onChange={bindField(typed, 'skipTest').onChange}
+                    {...bindCheckbox(typed, 'skipTest')}
                   />
                 </>
               )}
               <CheckboxField
                 label="Log secrets in plaintext"
                 help="Otherwise strings are hashed with the device's HMAC key, and you can search for a secret only if you know it."
-                checked={raw}
-                onChange={bindField(typed, 'raw').onChange}
+                {...bindCheckbox(typed, 'raw')}
               />
               <CheckboxField
                 label="Log only the number of keys in list responses"
-                checked={elide}
-                onChange={bindField(typed, 'elide').onChange}
+                {...bindCheckbox(typed, 'elide')}
               />
             </div>
           </details>

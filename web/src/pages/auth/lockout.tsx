@@ -6,7 +6,7 @@ import { useRead } from '../../api/use-read.ts';
 import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
-import { bindField, useDraft } from '../../leaving/use-draft.ts';
+import { bindCheckbox, bindField, useDraft } from '../../leaving/use-draft.ts';
 import { authName, mountType } from '../../mount-types.ts';
 
 /** The lockout fields as a read returns them. A write uses different names. */
@@ -116,8 +116,7 @@ function LockoutForm({
       <CheckboxField
         label="Disable lockout"
         help="Password guessing is then not limited."
-        checked={disabled}
-        onChange={bindField(typed, 'disabled').onChange}
+        {...bindCheckbox(typed, 'disabled')}
       />
     </Form>
   );

@@ -3,10 +3,9 @@
 import { sysAuthMount, sysAuthTune } from '@holdfast/api/endpoints/sys-auth';
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { PluginHelp } from '../plugins/help.tsx';
 import { mountFacts } from '../secrets/mount-facts.tsx';
@@ -40,33 +39,30 @@ export function MethodSettings({ method }: { readonly method: Method }) {
         })}
       />
       <Lockout type={type} path={path} why={whyNot(`sys/auth/${path}/tune`, 'update', 'sudo')} />
-      <Card title="Method actions">
-        <div className="actions-list">
-          <ActionRow
-            title="Disable"
-            text="Deletes the method with all its data and revokes every token it issued."
+      <ActionsCard title="Method actions">
+        <ActionRow
+          title="Disable"
+          text="Deletes the method with all its data and revokes every token it issued."
+        >
+          <ActionButton
+            label="Disable method"
+            danger
+            why={whyNot(`sys/auth/${path}`, 'delete', 'sudo')}
+            title={`Disable ${mount}?`}
+            confirm="Disable"
+            typed={confirmWord(mount)}
+            act={async () => {
+              await call(sysAuthMount, 'delete', { path });
+              go('/auth');
+            }}
           >
-            <ActionButton
-              label="Disable method"
-              kind="danger"
-              danger
-              why={whyNot(`sys/auth/${path}`, 'delete', 'sudo')}
-              title={`Disable ${mount}?`}
-              confirm="Disable"
-              typed={confirmWord(mount)}
-              act={async () => {
-                await call(sysAuthMount, 'delete', { path });
-                go('/auth');
-              }}
-            >
-              <p>
-                All tokens issued by <strong>{mount}</strong> are revoked. Its users, roles and configuration
-                can be recovered only from a backup.
-              </p>
-            </ActionButton>
-          </ActionRow>
-        </div>
-      </Card>
+            <p>
+              All tokens issued by <strong>{mount}</strong> are revoked. Its users, roles and configuration
+              can be recovered only from a backup.
+            </p>
+          </ActionButton>
+        </ActionRow>
+      </ActionsCard>
     </>
   );
 }

@@ -191,7 +191,6 @@ function SecretId({
         <ActionButton
           label="Destroy"
           why={why}
-          kind="danger"
           danger
           title="Destroy this secret ID?"
           confirm="Destroy"

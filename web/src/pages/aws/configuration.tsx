@@ -74,7 +74,6 @@ export default function Configuration() {
           {' '}
           <ActionButton
             label="Rotate root key"
-            kind="secondary"
             why={card(awsRotateRoot).why}
             title="Rotate the root access key?"
             confirm="Rotate"

@@ -2,6 +2,7 @@ import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
@@ -42,19 +43,17 @@ function Settings({ name, initial }: { readonly name: string; readonly initial: 
           onDone={leave}
         />
       </Card>
-      <Card title="Delete this backup schedule">
-        <div className="actions-list">
-          <DeleteAction
-            what="schedule"
-            name={name}
-            text="The files stay at the destination."
-            why={whyNot(path, 'delete', 'sudo')}
-            act={() => call(sysBackupConfig, 'delete', { name }).then(leave)}
-          >
-            The server takes no more backups to this destination.
-          </DeleteAction>
-        </div>
-      </Card>
+      <ActionsCard title="Delete this backup schedule">
+        <DeleteAction
+          what="schedule"
+          name={name}
+          text="The files stay at the destination."
+          why={whyNot(path, 'delete', 'sudo')}
+          act={() => call(sysBackupConfig, 'delete', { name }).then(leave)}
+        >
+          The server takes no more backups to this destination.
+        </DeleteAction>
+      </ActionsCard>
     </>
   );
 }

@@ -67,7 +67,6 @@ function AliasRow({
       <td>
         <ActionButton
           label="Remove"
-          kind="danger"
           danger
           title={`Remove the alias ${alias.name}?`}
           confirm="Remove"

@@ -3,8 +3,9 @@
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, PageHeader, type Row, Tag } from '../../components/page.tsx';
+import { ErrorNotice, Loading, PageHeader, type Row, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
@@ -121,28 +122,26 @@ function MemberActions({ kind, id, data, onChange }: MemberProps & { readonly on
   const whyNot = useDenialReason([request]);
   const name = String(data['name']);
   return (
-    <Card title={kind.one === 'group' ? 'Group actions' : 'Entity actions'}>
-      <div className="actions-list">
-        {kind.name === 'entities' && <MergeAction id={id} name={name} onDone={onChange} />}
-        <DeleteAction
-          what={kind.one}
-          name={name}
-          text={
-            kind.name === 'groups'
-              ? 'Its members lose its policies immediately.'
-              : 'Invalidates all its tokens. The next login creates a new entity.'
-          }
-          why={whyNot(request, 'delete')}
-          act={async () => {
-            await call(kind.item, 'delete', { id });
-            go(identityRoute(kind.name));
-          }}
-        >
-          {kind.name === 'groups'
-            ? 'The members are kept. They lose the permissions that only this group granted.'
-            : 'Users logged in as this entity must log in again. Its policies and metadata are deleted.'}
-        </DeleteAction>
-      </div>
-    </Card>
+    <ActionsCard title={kind.one === 'group' ? 'Group actions' : 'Entity actions'}>
+      {kind.name === 'entities' && <MergeAction id={id} name={name} onDone={onChange} />}
+      <DeleteAction
+        what={kind.one}
+        name={name}
+        text={
+          kind.name === 'groups'
+            ? 'Its members lose its policies immediately.'
+            : 'Invalidates all its tokens. The next login creates a new entity.'
+        }
+        why={whyNot(request, 'delete')}
+        act={async () => {
+          await call(kind.item, 'delete', { id });
+          go(identityRoute(kind.name));
+        }}
+      >
+        {kind.name === 'groups'
+          ? 'The members are kept. They lose the permissions that only this group granted.'
+          : 'Users logged in as this entity must log in again. Its policies and metadata are deleted.'}
+      </DeleteAction>
+    </ActionsCard>
   );
 }

@@ -16,7 +16,6 @@ export function BindRotation({ mount, endpoint }: { readonly mount: string; read
       <div>
         <ActionButton
           label="Rotate bind password"
-          kind="secondary"
           why={useDenialReason([request])(request, 'update')}
           title="Rotate the bind password?"
           confirm="Rotate"

@@ -65,7 +65,6 @@ export function CheckOuts({ mount, name, saves }: Entry & { readonly saves: numb
                 {!available && (
                   <ActionButton
                     label="Check in"
-                    kind="secondary"
                     why={mayForce ? undefined : whyNot(own, 'update')}
                     title={`Check ${account} in?`}
                     confirm="Check in"

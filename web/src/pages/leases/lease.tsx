@@ -115,7 +115,6 @@ export default function Lease() {
               >
                 <ActionButton
                   label="Revoke lease"
-                  kind="danger"
                   danger
                   why={whyNot(REVOKE, 'update')}
                   title="Revoke the lease?"

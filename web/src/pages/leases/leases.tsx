@@ -12,7 +12,7 @@ import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { Button } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -100,29 +100,26 @@ function RevokePrefix({ prefix, onDone }: { readonly prefix: string; readonly on
   const request = `sys/leases/revoke-prefix/${prefix}`;
   const whyNot = useDenialReason([request]);
   return (
-    <Card title="All leases below this prefix">
-      <div className="actions-list">
-        <ActionRow title="Revoke" text="Revokes all of them immediately, with the tokens they belong to.">
-          <ActionButton
-            label="Revoke all below"
-            kind="danger"
-            danger
-            why={whyNot(request, 'update', 'sudo')}
-            title={`Revoke all leases below ${prefix}?`}
-            confirm="Revoke"
-            typed={confirmWord(prefix)}
-            act={async () => {
-              await call(sysLeasesRevokePrefix, 'update', { prefix });
-              onDone();
-            }}
-          >
-            <p>
-              Everything that was issued under <strong>{prefix}</strong> stops working.
-            </p>
-          </ActionButton>
-        </ActionRow>
-      </div>
-    </Card>
+    <ActionsCard title="All leases below this prefix">
+      <ActionRow title="Revoke" text="Revokes all of them immediately, with the tokens they belong to.">
+        <ActionButton
+          label="Revoke all below"
+          danger
+          why={whyNot(request, 'update', 'sudo')}
+          title={`Revoke all leases below ${prefix}?`}
+          confirm="Revoke"
+          typed={confirmWord(prefix)}
+          act={async () => {
+            await call(sysLeasesRevokePrefix, 'update', { prefix });
+            onDone();
+          }}
+        >
+          <p>
+            Everything that was issued under <strong>{prefix}</strong> stops working.
+          </p>
+        </ActionButton>
+      </ActionRow>
+    </ActionsCard>
   );
 }
 

@@ -2,14 +2,16 @@
  * The frame of the page of an existing MFA method or login enforcement. It loads the item, renders the caller's cards, and adds
  * the delete action.
  */
+
 import type { Endpoint } from '@holdfast/api';
 import type { ReactNode } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { endpointRequest } from '../../api/endpoint-request.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 
 export const CRUMBS = [{ to: '/mfa', label: 'Login MFA' }] as const;
@@ -58,22 +60,20 @@ export function Edit({
             onSaved: again,
             savedText: 'Saved. It applies from the next login.',
           })}
-          <Card title="Actions">
-            <div className="actions-list">
-              <DeleteAction
-                what={what}
-                name={name}
-                text={deletion}
-                why={whyNot(path, 'delete')}
-                act={async () => {
-                  await call(endpoint, 'delete', values);
-                  go('/mfa');
-                }}
-              >
-                {deletion}
-              </DeleteAction>
-            </div>
-          </Card>
+          <ActionsCard title="Actions">
+            <DeleteAction
+              what={what}
+              name={name}
+              text={deletion}
+              why={whyNot(path, 'delete')}
+              act={async () => {
+                await call(endpoint, 'delete', values);
+                go('/mfa');
+              }}
+            >
+              {deletion}
+            </DeleteAction>
+          </ActionsCard>
         </>
       )}
     </>

@@ -18,7 +18,7 @@ import { mfaRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { KINDS, type Member, textsOf } from '../identity/kinds.ts';
 import { MemberLinks } from '../identity/member-links.tsx';
-import { PickMembers } from '../identity/pick-members.tsx';
+import { PickMembers, pickedIn } from '../identity/pick-members.tsx';
 import { useMembers } from '../identity/use-members.ts';
 import { parseMounts } from '../secrets/mounts.ts';
 import { CRUMBS, Edit, type Stored } from './edit.tsx';
@@ -144,14 +144,7 @@ function EnforcementForm({
       form={form}
       elsewhere={lists.map(([field]) => field)}
       after={lists.map(([field, label, add, from]) => (
-        <PickMembers
-          key={field}
-          label={label}
-          add={add}
-          from={from}
-          ids={String(form.typed[field]).split('\n').filter(Boolean)}
-          onChange={(ids) => form.type(field, ids.join('\n'))}
-        />
+        <PickMembers key={field} label={label} add={add} from={from} {...pickedIn(form, field)} />
       ))}
     />
   );

@@ -5,6 +5,7 @@ import { isObject } from '@holdfast/api/values';
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { SecretValue } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import {
@@ -78,22 +79,20 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
         </SummaryCard>
       )}
       {data !== undefined && !isBuiltIn && (
-        <Card title="Actions">
-          <div className="actions-list">
-            <DeleteAction
-              what={kind.one}
-              name={name}
-              text={kind.deletion}
-              why={whyNot(path, 'delete')}
-              act={async () => {
-                await call(kind.item, 'delete', { name });
-                go(listRoute(kind));
-              }}
-            >
-              {kind.deletion}
-            </DeleteAction>
-          </div>
-        </Card>
+        <ActionsCard title="Actions">
+          <DeleteAction
+            what={kind.one}
+            name={name}
+            text={kind.deletion}
+            why={whyNot(path, 'delete')}
+            act={async () => {
+              await call(kind.item, 'delete', { name });
+              go(listRoute(kind));
+            }}
+          >
+            {kind.deletion}
+          </DeleteAction>
+        </ActionsCard>
       )}
     </>
   );

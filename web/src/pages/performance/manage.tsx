@@ -9,9 +9,9 @@ import type { PerformanceSecondaryStatus } from '@holdfast/api/performance-statu
 import { useState } from 'react';
 import { type ApiResponse, call } from '../../api/call.ts';
 import type { EnabledPerformance } from '../../cluster/performance.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { TextField } from '../../components/field.tsx';
-import { Card, ErrorNotice, Notice, Warnings } from '../../components/page.tsx';
+import { ErrorNotice, Notice, Warnings } from '../../components/page.tsx';
 import { CHECK_STATE, CheckList } from '../dr/findings.tsx';
 import { RepairCard } from '../replication/repair.tsx';
 import { RoleButton } from '../replication/role-button.tsx';
@@ -79,13 +79,11 @@ export default function Manage() {
       {(status) => (
         <>
           <Warnings lines={answer?.warnings ?? []} done />
-          <Card title="Role of this cluster">
-            <div className="actions-list">
-              {status.mode === 'primary' && <DemoteAction />}
-              {status.mode === 'secondary' && <PromoteAction status={status} />}
-              <DisableAction mode={status.mode} />
-            </div>
-          </Card>
+          <ActionsCard title="Role of this cluster">
+            {status.mode === 'primary' && <DemoteAction />}
+            {status.mode === 'secondary' && <PromoteAction status={status} />}
+            <DisableAction mode={status.mode} />
+          </ActionsCard>
           {status.mode === 'secondary' && <UpdatePrimaryCard status={status} />}
           {status.mode !== 'bootstrapping' && <RepairCard type="performance" onAnswer={setAnswer} />}
         </>

@@ -38,7 +38,6 @@ export default function CertificatePage() {
             !details['revocation_time'] && (
               <ActionButton
                 label="Revoke certificate"
-                kind="danger"
                 danger
                 title={`Revoke ${title}?`}
                 confirm="Revoke"

@@ -44,7 +44,6 @@ function Tidy() {
   const cancel = (
     <ActionButton
       label="Cancel tidy"
-      kind="secondary"
       title="Cancel this run?"
       confirm="Stop"
       act={() => call(pki('tidy-cancel'), 'update', {}, { mount }).then(again)}

@@ -2,7 +2,7 @@
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -68,50 +68,47 @@ function IssuerActions({ title }: { readonly title: string }) {
       go(pkiRoute(mount));
     };
   return (
-    <Card title="Issuer actions">
-      <div className="actions-list">
-        <ActionRow
-          title="Default"
-          text="The default issuer signs for every role that does not specify an issuer."
+    <ActionsCard title="Issuer actions">
+      <ActionRow
+        title="Default"
+        text="The default issuer signs for every role that does not specify an issuer."
+      >
+        <ActionButton
+          label="Make default"
+          title={`Make ${title} the default?`}
+          confirm="Make default"
+          why={whyNot(paths.config, 'update')}
+          act={actionFor('config/issuers', 'update', 'default')}
         >
-          <ActionButton
-            label="Make default"
-            kind="secondary"
-            title={`Make ${title} the default?`}
-            confirm="Make default"
-            why={whyNot(paths.config, 'update')}
-            act={actionFor('config/issuers', 'update', 'default')}
-          >
-            <p>Clients must trust its root before they can verify its certificates.</p>
-          </ActionButton>
-        </ActionRow>
-        <ActionRow
-          title="Revoke"
-          text="The issuer stops issuing, and its parent in this mount lists it as revoked."
+          <p>Clients must trust its root before they can verify its certificates.</p>
+        </ActionButton>
+      </ActionRow>
+      <ActionRow
+        title="Revoke"
+        text="The issuer stops issuing, and its parent in this mount lists it as revoked."
+      >
+        <ActionButton
+          label="Revoke issuer"
+          kind="secondary"
+          danger
+          title={`Revoke ${title}?`}
+          confirm="Revoke"
+          typed={confirmWord(title)}
+          why={whyNot(paths.revoke, 'update')}
+          act={actionFor(`${ISSUER}/revoke`, 'update')}
         >
-          <ActionButton
-            label="Revoke issuer"
-            kind="secondary"
-            danger
-            title={`Revoke ${title}?`}
-            confirm="Revoke"
-            typed={confirmWord(title)}
-            why={whyNot(paths.revoke, 'update')}
-            act={actionFor(`${ISSUER}/revoke`, 'update')}
-          >
-            <p>This cannot be undone. A parent in another mount needs a revocation of its own.</p>
-          </ActionButton>
-        </ActionRow>
-        <DeleteAction
-          what="issuer"
-          name={title}
-          text="Its key stays."
-          why={whyNot(paths.issuer, 'delete')}
-          act={actionFor(ISSUER, 'delete')}
-        >
-          Its certificates no longer have a CRL or OCSP responses.
-        </DeleteAction>
-      </div>
-    </Card>
+          <p>This cannot be undone. A parent in another mount needs a revocation of its own.</p>
+        </ActionButton>
+      </ActionRow>
+      <DeleteAction
+        what="issuer"
+        name={title}
+        text="Its key stays."
+        why={whyNot(paths.issuer, 'delete')}
+        act={actionFor(ISSUER, 'delete')}
+      >
+        Its certificates no longer have a CRL or OCSP responses.
+      </DeleteAction>
+    </ActionsCard>
   );
 }

@@ -1,10 +1,12 @@
 /** One role of a PKI engine. */
+
 import { call } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card, Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
+import { Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
@@ -47,19 +49,17 @@ export default function RolePage() {
         why={whyNot(path, 'patch')}
       />
       {reading.answer && (
-        <Card title="Role actions">
-          <div className="actions-list">
-            <DeleteAction
-              what="role"
-              name={name}
-              text="Its certificates stay valid."
-              why={whyNot(path, 'delete')}
-              act={remove}
-            >
-              No more certificates can be issued with <strong>{name}</strong>.
-            </DeleteAction>
-          </div>
-        </Card>
+        <ActionsCard title="Role actions">
+          <DeleteAction
+            what="role"
+            name={name}
+            text="Its certificates stay valid."
+            why={whyNot(path, 'delete')}
+            act={remove}
+          >
+            No more certificates can be issued with <strong>{name}</strong>.
+          </DeleteAction>
+        </ActionsCard>
       )}
     </>
   );

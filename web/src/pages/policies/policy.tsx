@@ -1,4 +1,5 @@
 /** One policy, to read. */
+import { ActionsCard } from '../../components/action-row.tsx';
 import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { Pencil } from 'lucide-react';
@@ -62,22 +63,20 @@ export default function Policy() {
             </Card>
             <PathCheck key={name} policy={text} semantics={answer.data['semantics']} />
           </div>
-          <Card title="Policy actions">
-            <div className="actions-list">
-              <DeleteAction
-                what="policy"
-                name={name}
-                text="Tokens with this policy lose its permissions."
-                why={name === 'default' ? 'cannot delete default policy' : whyNot(request, 'delete')}
-                act={async () => {
-                  await call(sysPoliciesAclName, 'delete', { name });
-                  go('/policies');
-                }}
-              >
-                Every token with <strong>{name}</strong> is affected immediately.
-              </DeleteAction>
-            </div>
-          </Card>
+          <ActionsCard title="Policy actions">
+            <DeleteAction
+              what="policy"
+              name={name}
+              text="Tokens with this policy lose its permissions."
+              why={name === 'default' ? 'cannot delete default policy' : whyNot(request, 'delete')}
+              act={async () => {
+                await call(sysPoliciesAclName, 'delete', { name });
+                go('/policies');
+              }}
+            >
+              Every token with <strong>{name}</strong> is affected immediately.
+            </DeleteAction>
+          </ActionsCard>
         </>
       )}
     </>

@@ -3,6 +3,7 @@
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader, Rows } from '../../components/page.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
@@ -43,22 +44,20 @@ export default function Quota() {
           >
             {(editing, settled) => <QuotaForm {...editing} kind={kind} name={name} stored={settled} />}
           </SummaryCard>
-          <Card title="Quota actions">
-            <div className="actions-list">
-              <DeleteAction
-                what="quota"
-                name={name}
-                text="The next less specific quota applies instead."
-                why={whyNot(request, 'delete')}
-                act={async () => {
-                  await call(kind.item, 'delete', { name });
-                  go(quotasRoute(kind));
-                }}
-              >
-                The {kind.one} <strong>{name}</strong> stops applying at once.
-              </DeleteAction>
-            </div>
-          </Card>
+          <ActionsCard title="Quota actions">
+            <DeleteAction
+              what="quota"
+              name={name}
+              text="The next less specific quota applies instead."
+              why={whyNot(request, 'delete')}
+              act={async () => {
+                await call(kind.item, 'delete', { name });
+                go(quotasRoute(kind));
+              }}
+            >
+              The {kind.one} <strong>{name}</strong> stops applying at once.
+            </DeleteAction>
+          </ActionsCard>
         </>
       )}
     </>

@@ -123,7 +123,6 @@ function RemoveButton({
   return (
     <ActionButton
       label="Remove"
-      kind="danger"
       danger
       why={why ?? (tolerance < 0 ? 'The quorum needs it.' : undefined)}
       title={`Remove ${id} from the cluster?`}

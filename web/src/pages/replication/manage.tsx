@@ -1,7 +1,8 @@
 /** The Manage page of DR replication: role changes and repairs. */
+
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
-import { Card } from '../../components/page.tsx';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DrLayout } from './layout.tsx';
 import { DemoteAction, DisablePrimaryAction } from './leave-primary.tsx';
 import { RepairOutcome } from './merkle-report.tsx';
@@ -18,13 +19,11 @@ export default function Manage() {
       {(dr) => (
         <>
           <RepairOutcome answer={answer} />
-          <Card title="Role of this cluster">
-            <div className="actions-list">
-              {dr.mode === 'primary' && <DemoteAction mayNot={mayNot} />}
-              {dr.mode === 'primary' && <DisablePrimaryAction mayNot={mayNot} />}
-              {dr.mode === 'bootstrapping' && <StopBootstrapping />}
-            </div>
-          </Card>
+          <ActionsCard title="Role of this cluster">
+            {dr.mode === 'primary' && <DemoteAction mayNot={mayNot} />}
+            {dr.mode === 'primary' && <DisablePrimaryAction mayNot={mayNot} />}
+            {dr.mode === 'bootstrapping' && <StopBootstrapping />}
+          </ActionsCard>
           <RepairCard type="dr" onAnswer={setAnswer} />
         </>
       )}

@@ -8,9 +8,8 @@ import { type ApiResponse, call } from '../../api/call.ts';
 import { useCapabilities } from '../../api/use-capabilities.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card } from '../../components/page.tsx';
 import { type ReplicationType, TYPES } from './types.ts';
 
 /** The texts of each repair action, keyed by its command name in the DR status. */
@@ -91,12 +90,10 @@ export function RepairCard({
     },
   });
   return (
-    <Card title="Repair">
-      <div className="actions-list">
-        <Repair command="recover" {...propsFor(sysReplicationRecover)} />
-        <Repair command="reindex" {...propsFor(reindex)} />
-        {type === 'dr' && <Repair command="merkle-check" {...propsFor(sysReplicationMerkleCheck)} />}
-      </div>
-    </Card>
+    <ActionsCard title="Repair">
+      <Repair command="recover" {...propsFor(sysReplicationRecover)} />
+      <Repair command="reindex" {...propsFor(reindex)} />
+      {type === 'dr' && <Repair command="merkle-check" {...propsFor(sysReplicationMerkleCheck)} />}
+    </ActionsCard>
   );
 }

@@ -16,7 +16,6 @@ export function RevokeButton({
   return (
     <ActionButton
       label="Revoke"
-      kind="danger"
       why={why}
       title={`Revoke ${id}?`}
       confirm="Revoke"

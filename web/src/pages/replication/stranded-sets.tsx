@@ -12,7 +12,7 @@ import { Link, useLocation, useSearchParams } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Rows, Table, Tag } from '../../components/page.tsx';
@@ -187,38 +187,35 @@ function OneSet({
         />
       </Card>
       <Changes set={set} access={access} />
-      <Card title="Stranded set actions">
-        <div className="actions-list">
-          <ExportSet
-            set={set}
-            endpoint={endpoints.records}
-            options={endpoints.options}
-            why={access.whyNotExport}
-          />
-          <ActionRow title="Drop" text="Permanently deletes the stranded set and its values.">
-            <ActionButton
-              label="Drop set"
-              kind="danger"
-              danger
-              why={access.whyNotDrop}
-              title="Drop the stranded set?"
-              confirm="Drop"
-              typed={set.id}
-              act={async () => {
-                await call(endpoints.set, 'delete', { id: set.id }, endpoints.options);
-                go(path);
-                onDropped();
-                await refresh();
-              }}
-            >
-              <p>
-                {countedText(set.changes, 'entry', 'entries')} that no primary has will be permanently lost.
-                This cannot be undone.
-              </p>
-            </ActionButton>
-          </ActionRow>
-        </div>
-      </Card>
+      <ActionsCard title="Stranded set actions">
+        <ExportSet
+          set={set}
+          endpoint={endpoints.records}
+          options={endpoints.options}
+          why={access.whyNotExport}
+        />
+        <ActionRow title="Drop" text="Permanently deletes the stranded set and its values.">
+          <ActionButton
+            label="Drop set"
+            danger
+            why={access.whyNotDrop}
+            title="Drop the stranded set?"
+            confirm="Drop"
+            typed={set.id}
+            act={async () => {
+              await call(endpoints.set, 'delete', { id: set.id }, endpoints.options);
+              go(path);
+              onDropped();
+              await refresh();
+            }}
+          >
+            <p>
+              {countedText(set.changes, 'entry', 'entries')} that no primary has will be permanently lost.
+              This cannot be undone.
+            </p>
+          </ActionButton>
+        </ActionRow>
+      </ActionsCard>
     </>
   );
 }

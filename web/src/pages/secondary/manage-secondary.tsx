@@ -16,7 +16,7 @@ import { contactOf } from '../../cluster/contact.ts';
 import { atStart, servingLabel } from '../../cluster/names.ts';
 import { useCluster, useCommandAvailability, useThisCluster } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -50,32 +50,28 @@ export default function ManageSecondary() {
       <Card title="Authorization">
         <OperationTokenField value={token} onChange={setToken} />
       </Card>
-      <Card title="Role of this cluster">
-        <div className="actions-list">
-          <DisableSecondary token={token} />
-        </div>
-      </Card>
-      <Card title="Repair">
-        <div className="actions-list">
-          <Repair command="recover" {...propsFor(sysReplicationDrSecondaryRecover)} />
-          <Repair command="reindex" {...propsFor(sysReplicationDrSecondaryReindex)} />
-          <Repair command="merkle-check" {...propsFor(sysReplicationDrSecondaryMerkleCheck)} />
-          <ActionRow
-            title="Delete the operation token"
-            text="It never expires. Delete it when the operation is done."
+      <ActionsCard title="Role of this cluster">
+        <DisableSecondary token={token} />
+      </ActionsCard>
+      <ActionsCard title="Repair">
+        <Repair command="recover" {...propsFor(sysReplicationDrSecondaryRecover)} />
+        <Repair command="reindex" {...propsFor(sysReplicationDrSecondaryReindex)} />
+        <Repair command="merkle-check" {...propsFor(sysReplicationDrSecondaryMerkleCheck)} />
+        <ActionRow
+          title="Delete the operation token"
+          text="It never expires. Delete it when the operation is done."
+        >
+          <ActionButton
+            {...propsFor(sysReplicationDrSecondaryOperationTokenDelete)}
+            label="Delete token"
+            title="Delete the operation token?"
+            confirm="Delete"
+            danger
           >
-            <ActionButton
-              {...propsFor(sysReplicationDrSecondaryOperationTokenDelete)}
-              label="Delete token"
-              title="Delete the operation token?"
-              confirm="Delete"
-              danger
-            >
-              <p>Key holders must generate a new one for the next operation.</p>
-            </ActionButton>
-          </ActionRow>
-        </div>
-      </Card>
+            <p>Key holders must generate a new one for the next operation.</p>
+          </ActionButton>
+        </ActionRow>
+      </ActionsCard>
     </>
   );
 }

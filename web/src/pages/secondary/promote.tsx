@@ -13,7 +13,7 @@ import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
-import { bindField, useDraft } from '../../leaving/use-draft.ts';
+import { bindCheckbox, bindField, useDraft } from '../../leaving/use-draft.ts';
 import { FailoverWarnings } from '../dr/cluster-states.tsx';
 import { confirmationText, failoverWarnings } from '../dr/failover-warnings.ts';
 import { CheckList } from '../dr/findings.tsx';
@@ -77,14 +77,11 @@ export default function Promote() {
         {needsForce && (
           <CheckboxField
             label="Force promotion of this cluster"
-            checked={force}
-            onChange={bindField(typed, 'force').onChange}
+            {...bindCheckbox(typed, 'force')}
             help={forceText}
           />
         )}
-        {lacksWitness && (
-          <WithoutWitness checked={withoutWitness} onChange={bindField(typed, 'withoutWitness').onChange} />
-        )}
+        {lacksWitness && <WithoutWitness {...bindCheckbox(typed, 'withoutWitness')} />}
         <div className="form-actions">
           <RoleButton
             label={force ? 'Force promotion' : 'Promote cluster'}

@@ -3,11 +3,11 @@
 import { sysMount, sysMountTune } from '@holdfast/api/endpoints/sys-mounts';
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
+import { ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
 import { settingsTitle } from '../../declared.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { mountType } from '../../mount-types.ts';
@@ -99,52 +99,49 @@ function EngineActions({
   const go = useGo();
   const path = mount.path.replace(/\/$/, '');
   return (
-    <Card title="Engine actions">
-      <div className="actions-list">
-        {mount.type === 'kv' && mount.version === 1 && (
-          <ActionRow
-            title="Keep versions"
-            text="Turns this engine into KV version 2. Every existing secret becomes version 1. This cannot be undone."
-          >
-            <ActionButton
-              label="Upgrade to version 2"
-              why={whyNotTune}
-              title={`Upgrade ${mount.path} to version 2?`}
-              confirm="Upgrade"
-              typed={confirmWord(mount.path)}
-              act={async () => {
-                await call(sysMountTune, 'update', { path, options: { version: '2' } });
-                go('/secrets');
-              }}
-            >
-              <p>
-                Clients and policies must then use paths with data/ for secrets under{' '}
-                <strong>{mount.path}</strong>.
-              </p>
-            </ActionButton>
-          </ActionRow>
-        )}
-        <ActionRow title="Disable" text="Deletes the engine with all its secrets and revokes its leases.">
+    <ActionsCard title="Engine actions">
+      {mount.type === 'kv' && mount.version === 1 && (
+        <ActionRow
+          title="Keep versions"
+          text="Turns this engine into KV version 2. Every existing secret becomes version 1. This cannot be undone."
+        >
           <ActionButton
-            label="Disable engine"
-            kind="danger"
-            danger
-            why={whyNotDisable}
-            title={`Disable ${mount.path}?`}
-            confirm="Disable"
+            label="Upgrade to version 2"
+            why={whyNotTune}
+            title={`Upgrade ${mount.path} to version 2?`}
+            confirm="Upgrade"
             typed={confirmWord(mount.path)}
             act={async () => {
-              await call(sysMount, 'delete', { path });
+              await call(sysMountTune, 'update', { path, options: { version: '2' } });
               go('/secrets');
             }}
           >
             <p>
-              All data under <strong>{mount.path}</strong> is deleted, including every version. It can be
-              recovered only from a backup.
+              Clients and policies must then use paths with data/ for secrets under{' '}
+              <strong>{mount.path}</strong>.
             </p>
           </ActionButton>
         </ActionRow>
-      </div>
-    </Card>
+      )}
+      <ActionRow title="Disable" text="Deletes the engine with all its secrets and revokes its leases.">
+        <ActionButton
+          label="Disable engine"
+          danger
+          why={whyNotDisable}
+          title={`Disable ${mount.path}?`}
+          confirm="Disable"
+          typed={confirmWord(mount.path)}
+          act={async () => {
+            await call(sysMount, 'delete', { path });
+            go('/secrets');
+          }}
+        >
+          <p>
+            All data under <strong>{mount.path}</strong> is deleted, including every version. It can be
+            recovered only from a backup.
+          </p>
+        </ActionButton>
+      </ActionRow>
+    </ActionsCard>
   );
 }

@@ -4,11 +4,11 @@ import { kvV2Delete, kvV2Destroy, kvV2Metadata, kvV2Undelete } from '@holdfast/a
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
 import { useRead } from '../../api/use-read.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Filtered } from '../../components/filtered.tsx';
-import { Card, Empty, ErrorNotice, Loading, Table, Tag, type Tone } from '../../components/page.tsx';
+import { Empty, ErrorNotice, Loading, Table, Tag, type Tone } from '../../components/page.tsx';
 import { agoText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
 import { useGo } from '../../leaving/use-go.ts';
@@ -189,7 +189,6 @@ function VersionActions({
       {may('destroy', 'update') && (
         <ActionButton
           label="Destroy"
-          kind="danger"
           danger
           title={`Destroy ${name}?`}
           confirm="Destroy"
@@ -209,31 +208,28 @@ function VersionActions({
 function DeleteAll({ mount, path }: { readonly mount: Mount; readonly path: string }) {
   const go = useGo();
   return (
-    <Card title="Secret actions">
-      <div className="actions-list">
-        <ActionRow
-          title="Delete everything"
-          text="Permanently removes the secret with all versions and metadata."
+    <ActionsCard title="Secret actions">
+      <ActionRow
+        title="Delete everything"
+        text="Permanently removes the secret with all versions and metadata."
+      >
+        <ActionButton
+          label="Delete all versions"
+          danger
+          title={`Delete ${path} with all versions?`}
+          confirm="Delete everything"
+          typed={confirmWord(path)}
+          act={async () => {
+            await call(kvV2Metadata, 'delete', { path }, { mount: mount.path });
+            go(folderRoute(mount.path, parentOf(path)));
+          }}
         >
-          <ActionButton
-            label="Delete all versions"
-            kind="danger"
-            danger
-            title={`Delete ${path} with all versions?`}
-            confirm="Delete everything"
-            typed={confirmWord(path)}
-            act={async () => {
-              await call(kvV2Metadata, 'delete', { path }, { mount: mount.path });
-              go(folderRoute(mount.path, parentOf(path)));
-            }}
-          >
-            <p>
-              All versions of <strong>{path}</strong> and its metadata are removed. They can be recovered only
-              from a backup.
-            </p>
-          </ActionButton>
-        </ActionRow>
-      </div>
-    </Card>
+          <p>
+            All versions of <strong>{path}</strong> and its metadata are removed. They can be recovered only
+            from a backup.
+          </p>
+        </ActionButton>
+      </ActionRow>
+    </ActionsCard>
   );
 }

@@ -2,12 +2,14 @@
  * The page about the Vault or OpenBao cluster (the source) that a warm standby copies: its key shares, the data that cannot be
  * converted (blockers), and the settings. The page stays open while the initial sync changes the role.
  */
+
 import { sysReplicationDrSource } from '@holdfast/api/endpoints/sys-replication-source';
 import type { SourceDetails, SourceFinding } from '@holdfast/api/warm-standby';
 import { useEffect, useState } from 'react';
 import type { CallOptions, Json } from '../../api/call.ts';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { CheckedForm } from '../../forms/checked-form.tsx';
@@ -81,11 +83,9 @@ function InitialSync({ source }: SourceProps) {
       {(isLoggedIn || token !== '') && (
         <>
           <Settings source={source} options={options} />
-          <Card title="Role of this cluster">
-            <div className="actions-list">
-              <StopBootstrapping options={options} />
-            </div>
-          </Card>
+          <ActionsCard title="Role of this cluster">
+            <StopBootstrapping options={options} />
+          </ActionsCard>
         </>
       )}
     </>

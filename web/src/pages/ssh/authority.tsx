@@ -59,7 +59,6 @@ function Issuer({ mount, id, facts, onChange }: Changing & { readonly id: string
           <ActionRow title="Default" text="The default key signs for every role that does not specify a key.">
             <ActionButton
               label="Make default"
-              kind="secondary"
               title={`Sign with ${name} from now on?`}
               confirm="Make default"
               why={whyNot(`${mount}config/issuers`, 'update')}

@@ -1,9 +1,10 @@
 /** One role of an SSH engine: change and delete. */
+
 import { sshRole } from '@holdfast/api/endpoints/ssh';
 import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { Card } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { sshRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
@@ -32,22 +33,20 @@ export default function Role() {
           values: { role, key_type: settings['key_type'] },
         })}
       />
-      <Card title="Role actions">
-        <div className="actions-list">
-          <DeleteAction
-            what="role"
-            name={role}
-            text="The role issues no more credentials."
-            why={whyNot(path, 'delete')}
-            act={async () => {
-              await call(sshRole, 'delete', { role }, { mount });
-              go(sshRoute(mount));
-            }}
-          >
-            Its certificates and passwords stay valid until they expire.
-          </DeleteAction>
-        </div>
-      </Card>
+      <ActionsCard title="Role actions">
+        <DeleteAction
+          what="role"
+          name={role}
+          text="The role issues no more credentials."
+          why={whyNot(path, 'delete')}
+          act={async () => {
+            await call(sshRole, 'delete', { role }, { mount });
+            go(sshRoute(mount));
+          }}
+        >
+          Its certificates and passwords stay valid until they expire.
+        </DeleteAction>
+      </ActionsCard>
     </>
   );
 }

@@ -10,7 +10,7 @@ import { CheckboxField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, Notice, PageHeader } from '../../components/page.tsx';
 import { PgpKeyField } from '../../components/pgp-key-field.tsx';
-import { bindField, useDraft } from '../../leaving/use-draft.ts';
+import { bindCheckbox, bindField, useDraft } from '../../leaving/use-draft.ts';
 import { initialisingStore, initialKeysStore } from '../../session/initial-keys.ts';
 import { checkShares } from './shares.ts';
 
@@ -113,8 +113,7 @@ export default function Init() {
           {auto?.strict === false && (
             <CheckboxField
               label="Strict recovery keys"
-              checked={strict}
-              onChange={bindField(typed, 'strict').onChange}
+              {...bindCheckbox(typed, 'strict')}
               help="As in Vault, only the key service can then decrypt the data. This cannot be turned on later."
             />
           )}
@@ -125,8 +124,7 @@ export default function Init() {
           )}
           <CheckboxField
             label="Encrypt the shares with PGP"
-            checked={encrypt}
-            onChange={bindField(typed, 'encrypt').onChange}
+            {...bindCheckbox(typed, 'encrypt')}
             help="Each share is encrypted for one person. Only that person can read it."
           />
           {encrypt &&
@@ -145,11 +143,7 @@ export default function Init() {
                 }
               />
             ))}
-          <CheckboxField
-            label="Encrypt the root token with PGP"
-            checked={encryptRoot}
-            onChange={bindField(typed, 'encryptRoot').onChange}
-          />
+          <CheckboxField label="Encrypt the root token with PGP" {...bindCheckbox(typed, 'encryptRoot')} />
           {encryptRoot && <PgpKeyField label="PGP key for the root token" {...bindField(typed, 'rootKey')} />}
         </Form>
       </Card>

@@ -7,7 +7,7 @@ import { CheckboxField, TextArea, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { SecretArea } from '../../components/secret-area.tsx';
-import { bindField, useDraft } from '../../leaving/use-draft.ts';
+import { bindCheckbox, bindField, useDraft } from '../../leaving/use-draft.ts';
 
 export default function Join() {
   const typed = useDraft('join', { address: '', ca: '', certificate: '', key: '', nonVoter: false });
@@ -58,8 +58,7 @@ export default function Join() {
           </details>
           <CheckboxField
             label="Join as a permanent non-voter"
-            checked={nonVoter}
-            onChange={bindField(typed, 'nonVoter').onChange}
+            {...bindCheckbox(typed, 'nonVoter')}
             help="A non-voter does not count towards the quorum, and never becomes active."
           />
         </Form>

@@ -5,6 +5,7 @@ import { shellWord } from '@holdfast/api/shell-word';
 import { call, type Json } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
+import { ActionsCard } from '../../components/action-row.tsx';
 import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { namespaceFlag } from '../../components/namespace-flag.ts';
@@ -77,22 +78,20 @@ function RoleDetails({
           />
         )}
       </SummaryCard>
-      <Card title="Role actions">
-        <div className="actions-list">
-          <DeleteAction
-            what="role"
-            name={name}
-            text="Its tokens stay valid, but cannot be renewed."
-            why={whyNot(request, 'delete')}
-            act={async () => {
-              await call(tokenRole, 'delete', { role_name: name });
-              go('/tokens/roles');
-            }}
-          >
-            No more tokens can be created with <strong>{name}</strong>.
-          </DeleteAction>
-        </div>
-      </Card>
+      <ActionsCard title="Role actions">
+        <DeleteAction
+          what="role"
+          name={name}
+          text="Its tokens stay valid, but cannot be renewed."
+          why={whyNot(request, 'delete')}
+          act={async () => {
+            await call(tokenRole, 'delete', { role_name: name });
+            go('/tokens/roles');
+          }}
+        >
+          No more tokens can be created with <strong>{name}</strong>.
+        </DeleteAction>
+      </ActionsCard>
     </>
   );
 }

@@ -107,7 +107,6 @@ function Actions({
         <ActionRow title="Revoke" text="Revokes it immediately, with all its child tokens and their leases.">
           <ActionButton
             label="Revoke token"
-            kind="danger"
             danger
             why={whyNot(REVOKE, 'update')}
             title="Revoke the token?"

@@ -11,7 +11,7 @@ import { call, type Json } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
-import { ActionRow } from '../../components/action-row.tsx';
+import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -170,82 +170,80 @@ function KeyActions({ mount, name, data, onChange }: KeyProps) {
   const decryptsFrom = Number(data['min_decryption_version'] ?? 1);
   const encryptsFrom = Number(data['min_encryption_version'] ?? 0);
   return (
-    <Card title="Key actions">
-      <div className="actions-list">
-        <ExportKey mount={mount} name={name} data={data} />
-        <ActionRow
-          title="Back up"
-          text="Downloads the key with all its versions in plaintext. Everybody who has the file can decrypt everything."
-        >
-          <ActionButton
-            label="Download backup"
-            title={`Download the key material of ${name}?`}
-            confirm="Download"
-            danger
-            kind="secondary"
-            why={
-              whyNot(paths.backup, 'read') ??
-              (data['exportable'] === true && data['allow_plaintext_backup'] === true
-                ? undefined
-                : 'Allow export and plaintext backup in the settings first. Neither can be undone.')
-            }
-            act={async () => {
-              const answer = await call(transitBackup, 'read', { name }, { mount });
-              downloadText(`${name}.transit-backup`, String(answer.data['backup']));
-            }}
-          >
-            <p>Restrict access to the file, and delete it once the key is restored.</p>
-          </ActionButton>
-        </ActionRow>
-        <ActionRow title="Trim" text="Deletes old versions. Their ciphertexts can never be decrypted again.">
-          <ActionButton
-            label="Delete old versions"
-            title={`Delete old versions of ${name}?`}
-            confirm="Delete versions"
-            danger
-            kind="secondary"
-            why={
-              whyNot(paths.trim, 'update') ??
-              (decryptsFrom > 1 && encryptsFrom > 0
-                ? undefined
-                : 'Raise the minimum decryption and encryption versions in the settings first.')
-            }
-            blocked={/^\d+$/.test(oldest.trim()) ? undefined : 'Enter the oldest version to keep.'}
-            act={async () => {
-              const values = { name, min_available_version: Number(oldest) };
-              await call(transitKeyTrim, 'update', values, { mount });
-              setOldest('');
-              onChange();
-            }}
-          >
-            <TextField
-              label="Oldest version to keep"
-              value={oldest}
-              onChange={setOldest}
-              inputMode="numeric"
-              help={`At most ${Math.min(decryptsFrom, encryptsFrom)}.`}
-            />
-          </ActionButton>
-        </ActionRow>
-        <DeleteAction
-          what="key"
-          name={name}
-          text="Deletes the key with all its versions."
+    <ActionsCard title="Key actions">
+      <ExportKey mount={mount} name={name} data={data} />
+      <ActionRow
+        title="Back up"
+        text="Downloads the key with all its versions in plaintext. Everybody who has the file can decrypt everything."
+      >
+        <ActionButton
+          label="Download backup"
+          title={`Download the key material of ${name}?`}
+          confirm="Download"
+          danger
+          kind="secondary"
           why={
-            whyNot(paths.key, 'delete') ??
-            (data['deletion_allowed'] === true
+            whyNot(paths.backup, 'read') ??
+            (data['exportable'] === true && data['allow_plaintext_backup'] === true
               ? undefined
-              : 'Tick “Deletion allowed” in the settings first. It protects keys that are still needed.')
+              : 'Allow export and plaintext backup in the settings first. Neither can be undone.')
           }
           act={async () => {
-            await call(transitKey, 'delete', { name }, { mount });
-            go(transitRoute(mount));
+            const answer = await call(transitBackup, 'read', { name }, { mount });
+            downloadText(`${name}.transit-backup`, String(answer.data['backup']));
           }}
         >
-          Everything that was encrypted with <strong>{name}</strong> is permanently lost, on all clusters.
-        </DeleteAction>
-      </div>
-    </Card>
+          <p>Restrict access to the file, and delete it once the key is restored.</p>
+        </ActionButton>
+      </ActionRow>
+      <ActionRow title="Trim" text="Deletes old versions. Their ciphertexts can never be decrypted again.">
+        <ActionButton
+          label="Delete old versions"
+          title={`Delete old versions of ${name}?`}
+          confirm="Delete versions"
+          danger
+          kind="secondary"
+          why={
+            whyNot(paths.trim, 'update') ??
+            (decryptsFrom > 1 && encryptsFrom > 0
+              ? undefined
+              : 'Raise the minimum decryption and encryption versions in the settings first.')
+          }
+          blocked={/^\d+$/.test(oldest.trim()) ? undefined : 'Enter the oldest version to keep.'}
+          act={async () => {
+            const values = { name, min_available_version: Number(oldest) };
+            await call(transitKeyTrim, 'update', values, { mount });
+            setOldest('');
+            onChange();
+          }}
+        >
+          <TextField
+            label="Oldest version to keep"
+            value={oldest}
+            onChange={setOldest}
+            inputMode="numeric"
+            help={`At most ${Math.min(decryptsFrom, encryptsFrom)}.`}
+          />
+        </ActionButton>
+      </ActionRow>
+      <DeleteAction
+        what="key"
+        name={name}
+        text="Deletes the key with all its versions."
+        why={
+          whyNot(paths.key, 'delete') ??
+          (data['deletion_allowed'] === true
+            ? undefined
+            : 'Tick “Deletion allowed” in the settings first. It protects keys that are still needed.')
+        }
+        act={async () => {
+          await call(transitKey, 'delete', { name }, { mount });
+          go(transitRoute(mount));
+        }}
+      >
+        Everything that was encrypted with <strong>{name}</strong> is permanently lost, on all clusters.
+      </DeleteAction>
+    </ActionsCard>
   );
 }
 
