@@ -10,7 +10,7 @@ export function DeleteAction({
   text,
   why,
   act,
-  children,
+  children = text,
 }: {
   /** Its kind, as on the button. */
   readonly what: string;
@@ -18,8 +18,8 @@ export function DeleteAction({
   readonly text: string;
   readonly why: string | undefined;
   readonly act: () => Promise<void>;
-  /** The consequences of the deletion. */
-  readonly children: ReactNode;
+  /** The consequences of the deletion, if the dialog says more than `text`. */
+  readonly children?: ReactNode;
 }) {
   return (
     <ActionRow title="Delete" text={text}>

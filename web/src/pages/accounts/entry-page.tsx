@@ -95,9 +95,7 @@ function EntryDetails<K extends Kind>({
                 await call(kind.item, 'delete', { name }, { mount });
                 go(back);
               }}
-            >
-              {kind.afterDeletion}
-            </DeleteAction>
+            />
           </ActionsCard>
         </>
       )}

@@ -70,9 +70,7 @@ export function Edit({
                 await call(endpoint, 'delete', values);
                 go('/mfa');
               }}
-            >
-              {deletion}
-            </DeleteAction>
+            />
           </ActionsCard>
         </>
       )}

@@ -89,9 +89,7 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
               await call(kind.item, 'delete', { name });
               go(listRoute(kind));
             }}
-          >
-            {kind.deletion}
-          </DeleteAction>
+          />
         </ActionsCard>
       )}
     </>

@@ -4,7 +4,7 @@ import { CheckboxField, RadioCards } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
-import { bindField, type DraftState } from '../../leaving/use-draft.ts';
+import { bindCheckbox, bindField, type DraftState } from '../../leaving/use-draft.ts';
 import { type FilterChoice, replicatedText } from './filter.ts';
 import { useFilterable } from './use-filterable.ts';
 
@@ -30,8 +30,7 @@ export function FilterFields({ choice }: Props) {
       <CheckboxField
         label="Configure performance mount filtering"
         help="The data of a filtered mount is never sent to this secondary."
-        checked={isOn}
-        onChange={bindField(choice, 'isOn').onChange}
+        {...bindCheckbox(choice, 'isOn')}
       />
       {isOn && (
         <>
