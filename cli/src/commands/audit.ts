@@ -26,7 +26,6 @@ Usage: {program} audit <subcommand> [options] [args]
 `,
 });
 
-/** `audit list`: the enabled audit devices. */
 export const auditList = command({
   name: 'audit list',
   synopsis: 'Lists enabled audit devices',

@@ -30,7 +30,6 @@ Usage: {program} auth <subcommand> [options] [args]
 `,
 });
 
-/** `auth list`: lists the enabled auth methods and their paths. */
 export const authList = command({
   name: 'auth list',
   synopsis: 'Lists enabled auth methods',
@@ -195,7 +194,6 @@ Usage: {program} auth disable [options] PATH
   },
 });
 
-/** `auth help TYPE|PATH`: how to log in with an auth method. */
 export const authHelp = command({
   name: 'auth help',
   synopsis: 'Prints usage for an auth method',

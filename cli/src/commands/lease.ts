@@ -23,7 +23,6 @@ Usage: {program} lease <subcommand> [options] [args]
 `,
 });
 
-/** `lease lookup ID`: shows a lease and when it expires. */
 export const leaseLookup = command({
   name: 'lease lookup',
   synopsis: 'Lookup the lease of a secret',
@@ -50,7 +49,6 @@ function leaseId(args: readonly string[], expected: string): string {
   return (args[0] ?? '').trim();
 }
 
-/** `lease renew ID`: extends a lease. */
 export const leaseRenew = command({
   name: 'lease renew',
   synopsis: 'Renews the lease of a secret',
@@ -78,7 +76,6 @@ Usage: {program} lease renew [options] ID
   },
 });
 
-/** `lease revoke ID`: revokes a lease, or all leases below a prefix. */
 export const leaseRevoke = command({
   name: 'lease revoke',
   synopsis: 'Revokes leases and secrets',

@@ -1,10 +1,11 @@
-/** `list PATH`: LIST of any path. */
+/** The commands that list any path. */
 
 import { exactly } from '../arguments.ts';
 import { sanitizePath } from '../client/address.ts';
 import { listKeys, type Secret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
+import { type FlagValues, flags } from '../flags/flag.ts';
 import { printList, printSecret, printTree } from '../output/print.ts';
 import { snapshotFlag, snapshotQuery } from './recover/snapshot-flag.ts';
 
@@ -47,4 +48,43 @@ export function printListed(call: BaseCall, path: string, secret: Secret | undef
   if (secret.data === undefined) return printSecret(call.terminal, secret);
   if (keys === undefined) throw new Failure(2, `No entries found at ${path}`);
   return printList(call.terminal, secret);
+}
+
+export const scanFlags = flags({
+  after: { kind: 'string', usage: 'Start after this key, which need not exist.' },
+  limit: { kind: 'int', usage: 'Maximum number of keys. The default is all.' },
+  ...snapshotFlag,
+});
+
+export const scan = command({
+  name: 'scan',
+  synopsis: 'List secrets recursively',
+  help: `
+Usage: {program} scan [options] PATH
+
+  Lists the keys under a path of a KV mount and all its folders. The token
+  needs the capability "scan".
+
+      $ {program} scan secret/metadata/
+`,
+  flags: scanFlags,
+  output: ['detailed', 'format'],
+  async run(call) {
+    const path = sanitizePath(exactly(1, call.args));
+    const client = await call.connect();
+    return printListed(
+      call,
+      path,
+      await orFail(`Error scanning ${path}`, client.scan(path, scanQuery(call.flags))),
+    );
+  },
+});
+
+export function scanQuery(values: FlagValues<typeof scanFlags>) {
+  const { after, limit } = values;
+  return {
+    ...snapshotQuery(values),
+    ...(after !== '' && { after }),
+    ...(limit > 0 && { limit: String(limit) }),
+  };
 }

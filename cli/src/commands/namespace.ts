@@ -106,7 +106,6 @@ Usage: {program} namespace lookup [options] PATH
   },
 });
 
-/** `namespace patch PATH`: changes single keys of the custom metadata. */
 export const namespacePatch = command({
   name: 'namespace patch',
   synopsis: 'Patch an existing namespace',

@@ -43,7 +43,6 @@ function namedPlugin(args: readonly string[]): {
   return { type, name, path: `sys/plugins/catalog/${type}/${name}` };
 }
 
-/** `plugin list [TYPE]`: the built-in and the registered plugins. */
 export const pluginList = command({
   name: 'plugin list',
   synopsis: 'Lists available plugins',

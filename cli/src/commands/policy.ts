@@ -27,7 +27,6 @@ Usage: {program} policy <subcommand> [options] [args]
 `,
 });
 
-/** `policy list`: the names of all policies. */
 export const policyList = command({
   name: 'policy list',
   synopsis: 'Lists the installed policies',
@@ -49,7 +48,6 @@ Usage: {program} policy list [options]
   },
 });
 
-/** `policy read NAME`: the text of a policy. */
 export const policyRead = command({
   name: 'policy read',
   synopsis: 'Prints the contents of a policy',
@@ -73,7 +71,6 @@ Usage: {program} policy read [options] NAME
   },
 });
 
-/** `policy write NAME PATH`: uploads a policy from a file or stdin. */
 export const policyWrite = command({
   name: 'policy write',
   synopsis: 'Uploads a named policy from a file',

@@ -16,7 +16,6 @@ Usage: {program} print <subcommand>
 `,
 });
 
-/** `print token`: the token that commands would send. */
 export const printToken = command({
   name: 'print token',
   synopsis: 'Prints the token currently in use',

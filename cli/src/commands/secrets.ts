@@ -26,7 +26,6 @@ Usage: {program} secrets <subcommand> [options] [args]
 `,
 });
 
-/** `secrets list`: what is mounted where. */
 export const secretsList = command({
   name: 'secrets list',
   synopsis: 'List enabled secrets engines',

@@ -26,7 +26,6 @@ Usage: {program} token <subcommand> [options] [args]
 `,
 });
 
-/** `token create`: creates a token, by default as a child of the caller's. */
 export const tokenCreate = command({
   name: 'token create',
   synopsis: 'Create a new token',
@@ -109,7 +108,6 @@ Usage: {program} token create [options]
   },
 });
 
-/** `token lookup [TOKEN|ACCESSOR]`: what the server knows about a token. */
 export const tokenLookup = command({
   name: 'token lookup',
   synopsis: 'Display information about a token',
@@ -147,7 +145,6 @@ Usage: {program} token lookup [options] [TOKEN | ACCESSOR]
   },
 });
 
-/** `token renew [TOKEN|ACCESSOR]`: extends a token's TTL. */
 export const tokenRenew = command({
   name: 'token renew',
   synopsis: 'Renew a token lease',
@@ -188,7 +185,6 @@ export function wholeSeconds(milliseconds: number): number {
   return Math.max(0, Math.floor(milliseconds / 1_000));
 }
 
-/** `token revoke [TOKEN|ACCESSOR]`: revokes a token and its children. */
 export const tokenRevoke = command({
   name: 'token revoke',
   synopsis: 'Revoke a token and its children',
@@ -245,7 +241,6 @@ Usage: {program} token revoke [options] [TOKEN | ACCESSOR]
   },
 });
 
-/** `token capabilities [TOKEN] PATH`: what a token may do at a path. */
 export const tokenCapabilities = command({
   name: 'token capabilities',
   synopsis: 'Print capabilities of a token on a path',

@@ -1,4 +1,4 @@
-/** `write PATH [K=V...]`: PUT of any path. */
+/** The commands that send data to any path. */
 
 import { sanitizePath } from '../client/address.ts';
 import { secretOfError } from '../client/client.ts';
@@ -13,7 +13,7 @@ import { printSecret, printSecretOrField } from '../output/print.ts';
 import { awaitsMfa, completeMfa } from './login/mfa.ts';
 import { questionBeforeWrite } from './replacements.ts';
 
-export const forceFlag = flags({
+const forceFlag = flags({
   force: {
     kind: 'bool',
     aliases: ['f'],
@@ -67,7 +67,7 @@ Usage: {program} write [options] PATH [DATA K=V...]
 });
 
 /** The path argument of a command that sends data. Throws Failure 1 when there is none, or no data. */
-export function dataPath(call: BaseCall, force: boolean): string {
+function dataPath(call: BaseCall, force: boolean): string {
   if (call.args.length < 1) throw new Failure(1, 'Not enough arguments (expected 1, got 0)');
   if (call.args.length === 1 && !force) throw new Failure(1, 'Must supply data or use -force');
   return sanitizePath(call.args[0] ?? '');
@@ -112,3 +112,31 @@ export function printRefused(call: BaseCall, failed: string, error: unknown): Ex
 function contentAt(path: string): 'data' | 'settings' {
   return /^(?:auth|identity|sys(?!\/(?:tools|wrapping|raw)\/))\//.test(path) ? 'settings' : 'data';
 }
+
+export const patch = command({
+  name: 'patch',
+  synopsis: 'Patch data, configuration, and secrets',
+  help: `
+Usage: {program} patch [options] PATH [DATA K=V...]
+
+  Updates the given fields at a path and keeps the others. Data is given as
+  for the "write" command.
+
+  Change one field of a role:
+
+      $ {program} patch pki/roles/example allow_localhost=false
+
+  Read the value from stdin:
+
+      $ echo "example.com" | {program} patch pki/roles/example allowed_domains=-
+`,
+  flags: forceFlag,
+  output: ['field', 'format'],
+  async run(call) {
+    const path = dataPath(call, call.flags.force);
+    const stdin = call.nonInteractive ? undefined : call.host.stdin;
+    const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const client = await call.connect();
+    return printWritten(call, path, client.patch(path, data));
+  },
+});

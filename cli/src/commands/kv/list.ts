@@ -5,12 +5,10 @@ import { sanitizePath } from '../../client/address.ts';
 import { type BaseCall, command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import type { FlagValues } from '../../flags/flag.ts';
-import { printListed } from '../list.ts';
+import { printListed, scanFlags, scanQuery } from '../list.ts';
 import { snapshotFlag, snapshotQuery } from '../recover/snapshot-flag.ts';
-import { scanFlags, scanQuery } from '../scan.ts';
 import { locate, mountFlag } from './mount.ts';
 
-/** `kv list PATH`: the names of keys below a path. */
 export const kvList = command({
   name: 'kv list',
   synopsis: 'List data or secrets',
@@ -53,7 +51,6 @@ async function listedFolder(
   return { client, path, snapshot };
 }
 
-/** `kv scan PATH`: the keys below a path and all its folders. */
 export const kvScan = command({
   name: 'kv scan',
   synopsis: 'List secrets recursively',

@@ -76,7 +76,6 @@ function givenSettings(values: FlagValues<typeof settingFlags>): Record<string, 
   return settings;
 }
 
-/** `kv metadata get KEY`: settings of a key and the list of its versions. */
 export const kvMetadataGet = command({
   name: 'kv metadata get',
   synopsis: 'Retrieves key metadata from the KV store',
@@ -117,7 +116,6 @@ Usage: {program} kv metadata get [options] KEY
   },
 });
 
-/** `kv metadata put KEY`: writes the settings of a key, creating the key if necessary. */
 export const kvMetadataPut = command({
   name: 'kv metadata put',
   synopsis: 'Sets or updates key settings in the KV store',
@@ -148,7 +146,6 @@ Usage: {program} kv metadata put [options] KEY
   },
 });
 
-/** `kv metadata patch KEY`: changes single settings of a key. */
 export const kvMetadataPatch = command({
   name: 'kv metadata patch',
   synopsis: 'Patches key settings in the KV store',
@@ -190,7 +187,6 @@ Usage: {program} kv metadata patch [options] KEY
   },
 });
 
-/** `kv metadata delete KEY`: removes a key with all its versions. */
 export const kvMetadataDelete = command({
   name: 'kv metadata delete',
   synopsis: 'Deletes all versions and metadata for a key in the KV store',

@@ -48,7 +48,6 @@ async function actOnVersions(
   return printWritten(call, path, client.write(path, { versions: versionNumbers(call.flags.versions) }));
 }
 
-/** `kv delete KEY`: marks the current version, or the named ones, as deleted. */
 export const kvDelete = command({
   name: 'kv delete',
   synopsis: 'Deletes versions in the KV store',
@@ -86,7 +85,6 @@ Usage: {program} kv delete [options] PATH
   },
 });
 
-/** `kv undelete -versions=N KEY`: restores deleted versions. */
 export const kvUndelete = command({
   name: 'kv undelete',
   synopsis: 'Undeletes versions in the KV store',
@@ -104,7 +102,6 @@ Usage: {program} kv undelete [options] KEY
   run: (call) => actOnVersions(call, 'undelete'),
 });
 
-/** `kv destroy -versions=N KEY`: removes the data of versions for good. */
 export const kvDestroy = command({
   name: 'kv destroy',
   synopsis: 'Permanently removes one or more versions in the KV store',

@@ -147,7 +147,6 @@ Usage: {program} operator performance doctor [options] [ADDRESS] [K=V...]
   },
 });
 
-/** `operator performance put-back`: the writes that a promotion left on the former primary. */
 export const performancePutBack = command({
   name: 'operator performance put-back',
   synopsis: 'Puts back writes that were stranded by a promotion',

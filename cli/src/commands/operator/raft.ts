@@ -40,7 +40,6 @@ const JOIN_FLAGS = flags({
   'non-voter': { kind: 'bool', usage: 'Join as a permanent non-voter, which never becomes active.' },
 });
 
-/** `operator raft join`: makes an uninitialized node join a Raft cluster. */
 export const join = command({
   name: 'operator raft join',
   synopsis: 'Joins a node to the Raft cluster',
@@ -103,7 +102,6 @@ function pemOf(value: string, what: string, read: (path: string) => string): str
   }
 }
 
-/** `operator raft list-peers`: the members of a Raft cluster. */
 export const listPeers = command({
   name: 'operator raft list-peers',
   synopsis: 'Returns the Raft peer set',
@@ -137,7 +135,6 @@ Usage: {program} operator raft list-peers [options]
   },
 });
 
-/** `operator raft remove-peer ID`: takes a member out of a Raft cluster. */
 export const removePeer = command({
   name: 'operator raft remove-peer',
   synopsis: 'Removes a node from the Raft cluster',
@@ -164,7 +161,6 @@ Usage: {program} operator raft remove-peer [options] <server id>
   },
 });
 
-/** `operator raft promote ID`: lets a permanent non-voter become a voter. */
 export const promote = command({
   name: 'operator raft promote',
   synopsis: 'Promotes a permanent non-voter to a voter',
@@ -186,7 +182,6 @@ Usage: {program} operator raft promote [options] <server id>
   },
 });
 
-/** `operator raft demote ID`: makes a node a permanent non-voter. */
 export const demote = command({
   name: 'operator raft demote',
   synopsis: 'Demotes a voter to a permanent non-voter',

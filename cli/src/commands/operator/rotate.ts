@@ -11,7 +11,6 @@ import { printTree, printWarnings } from '../../output/print.ts';
 import { columns } from '../../output/table.ts';
 import { type Struct, textOf, textsOf } from '../../output/tree.ts';
 
-/** `operator key-status`: the key that data is encrypted with at the moment. */
 export const keyStatus = command({
   name: 'operator key-status',
   synopsis: 'Provides information about the active encryption key',
@@ -81,7 +80,6 @@ function rfc822(time: string): string {
   return `${day} ${month} ${year} ${clock} UTC`;
 }
 
-/** `operator rotate`: installs a new encryption key for future writes. */
 export const rotate = command({
   name: 'operator rotate',
   synopsis: 'Rotates the underlying encryption key',
@@ -108,7 +106,6 @@ Usage: {program} operator rotate [options]
   },
 });
 
-/** `operator rotate-root`: a new root key, under the same key shares. */
 export const rotateRoot = command({
   name: 'operator rotate-root',
   synopsis: 'Rotates the root key',

@@ -10,7 +10,6 @@ import { wrap } from '../../output/wrap.ts';
 import { WHOSE_KEYS } from './dr/token-hint.ts';
 import { RECOVERY_KEY, UNSEAL_KEY } from './key-name.ts';
 
-/** `operator seal`: seals the server, which discards its keys from memory. */
 export const seal = command({
   name: 'operator seal',
   synopsis: 'Seals the server',
@@ -32,7 +31,6 @@ Usage: {program} operator seal [options]
   },
 });
 
-/** `operator unseal [KEY]`: gives one key share to a sealed server. */
 export const unseal = command({
   name: 'operator unseal',
   synopsis: 'Unseals the server',

@@ -19,7 +19,6 @@ const issueFlags = flags({
   issuer_name: { kind: 'string', usage: 'A name for the new issuer.' },
 });
 
-/** `pki issue PARENT MOUNT K=V...`: request, signature and import of an intermediate. */
 export const pkiIssue = command({
   name: 'pki issue',
   synopsis: 'Create an intermediate CA under a parent issuer',

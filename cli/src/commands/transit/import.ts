@@ -3,7 +3,6 @@
 import { command } from '../../command.ts';
 import { importKey } from './wrapped-key.ts';
 
-/** `transit import PATH KEY`: imports an external key into the engine. */
 export const transitImport = command({
   name: 'transit import',
   synopsis: 'Import a key into the Transit secrets engines',
@@ -23,7 +22,6 @@ Usage: {program} transit import PATH KEY [options...]
   run: (call) => importKey(call, 'import'),
 });
 
-/** `transit import-version PATH KEY`: imports key material as the newest version of a previously imported key. */
 export const transitImportVersion = command({
   name: 'transit import-version',
   synopsis: 'Import key material into a new key version in the Transit secrets engines',

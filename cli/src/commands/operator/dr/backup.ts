@@ -48,7 +48,6 @@ Usage: {program} operator dr backup <subcommand> [options] [args]
 `,
 });
 
-/** `operator dr backup configure`: creates or changes a scheduled backup. */
 export const backupConfigure = command({
   name: 'operator dr backup configure',
   synopsis: 'Creates or changes a scheduled backup',
@@ -93,7 +92,6 @@ Usage: {program} operator dr backup configure [options] NAME [K=V...]
   },
 });
 
-/** `operator dr backup delete`: deletes a backup schedule. */
 export const backupDelete = command({
   name: 'operator dr backup delete',
   synopsis: 'Deletes a backup schedule',
@@ -118,7 +116,6 @@ Usage: {program} operator dr backup delete [options] NAME
   },
 });
 
-/** `operator dr backup run`: takes a backup now. */
 export const backupRun = command({
   name: 'operator dr backup run',
   synopsis: 'Takes a backup now',
@@ -166,7 +163,6 @@ Usage: {program} operator dr backup run [options] [NAME]
   },
 });
 
-/** `operator dr backup verify`: tests a backup by restoring it into a scratch server. */
 export const backupVerify = command({
   name: 'operator dr backup verify',
   synopsis: 'Runs a restore test, which changes no live data',
@@ -208,7 +204,6 @@ Usage: {program} operator dr backup verify [options] [NAME]
   },
 });
 
-/** `operator dr backup list`: lists the files of a backup and the times that they restore. */
 export const backupList = command({
   name: 'operator dr backup list',
   synopsis: 'Lists backup files and the recovery window',
@@ -259,7 +254,6 @@ Usage: {program} operator dr backup list [options] [NAME] [K=V...]
   },
 });
 
-/** `operator dr backup status`: shows how recent the backups and their restore tests are. */
 export const backupStatus = command({
   name: 'operator dr backup status',
   synopsis: 'Shows the status of backups and restore tests',

@@ -24,7 +24,6 @@ Usage: {program} operator dr hooks <subcommand> [options] [args]
 `,
 });
 
-/** `operator dr hooks status`: the hooks, their deliveries, and where the public address leads. */
 export const hooksStatus = command({
   name: 'operator dr hooks status',
   synopsis: 'Shows the hooks and their deliveries',
@@ -64,7 +63,6 @@ Usage: {program} operator dr hooks status [options]
   },
 });
 
-/** `operator dr hooks test`: runs the hooks without a role change. */
 export const hooksTest = command({
   name: 'operator dr hooks test',
   synopsis: 'Sends a test event to the hooks',

@@ -34,7 +34,6 @@ const TITLES = {
   disable_upgrade_migration: 'Disable Upgrade Migration',
 } as const;
 
-/** `operator raft autopilot get-config`: shows the limits after which a node counts as unhealthy or dead. */
 export const getConfig = command({
   name: 'operator raft autopilot get-config',
   synopsis: 'Returns the configuration of the autopilot',
@@ -85,7 +84,6 @@ const SETTINGS = flags({
   },
 });
 
-/** `operator raft autopilot set-config`: sets when a node counts as unhealthy or dead. */
 export const setConfig = command({
   name: 'operator raft autopilot set-config',
   synopsis: 'Modifies the configuration of the autopilot',

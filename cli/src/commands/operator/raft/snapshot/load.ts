@@ -17,7 +17,6 @@ import { sendFile, sourceFile } from './source-file.ts';
 
 const FAILED = 'Error loading the snapshot';
 
-/** `operator raft snapshot load`: makes a snapshot or a backup readable beside the live data. */
 export const snapshotLoad = command({
   name: 'operator raft snapshot load',
   synopsis: 'Loads a snapshot or backup for the recovery of single items',
@@ -84,7 +83,6 @@ async function fromFile(call: Load, client: Client): Promise<Secret | undefined>
   );
 }
 
-/** `operator raft snapshot unload ID`: deletes the server's copy of a loaded snapshot. */
 export const snapshotUnload = command({
   name: 'operator raft snapshot unload',
   synopsis: 'Unloads a loaded snapshot',
