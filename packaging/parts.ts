@@ -38,7 +38,6 @@ export function partsOf(modules: Modules): ReadonlyMap<string, string> {
   add('launch', [...matching(LAUNCH), ...shared]);
   add('commands', matching(COMMANDS));
   add('server', matching(/\/server\/src\/main\.ts$/));
-  add('handlers', matching(/\/core\/src\/handlers\.ts$/), STEP_BYTES);
   const later = new Set(
     [...modules.values()].flatMap(({ dynamicallyImportedIds }) => dynamicallyImportedIds),
   );

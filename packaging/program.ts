@@ -98,7 +98,7 @@ export async function buildProgram(origin: Origin): Promise<void> {
   readableByAll(folder);
   for (const [user, others] of Object.entries({
     server: /^commands$/,
-    command: /^(?:server$|handlers)|-main$/,
+    command: /^server$|-main$/,
   })) {
     const sources = [...chunks, ...threads]
       .filter(({ name }) => !others.test(name))
