@@ -6,6 +6,9 @@ import { doctorRoutes } from './doctor.ts';
 import { autoFailoverRoutes } from './dr/auto-failover.ts';
 import { backupRoutes } from './dr/backup.ts';
 import { drillRoutes } from './dr/drill.ts';
+import { replicationDrFailbackRoute } from './dr/failback.ts';
+import { replicationDrFailoverRoute } from './dr/failover.ts';
+import { replicationDrFollowRoute } from './dr/follow.ts';
 import { replicationDrGraceRoute } from './dr/grace.ts';
 import { hookRoutes } from './dr/hooks.ts';
 import { lostRekeyRoutes } from './dr/lost-rekey.ts';
@@ -18,8 +21,8 @@ import { replicationDrSafetyRoute } from './dr/safety.ts';
 import { drSecondaryRoutes } from './dr/secondary.ts';
 import { replicationDrServingClusterRoute, replicationDrServingRoute } from './dr/serving.ts';
 import { sourceRoutes } from './dr/source.ts';
+import { replicationDrSwitchoverRoute } from './dr/switchover.ts';
 import { replicationDrTopologyRoute } from './dr/topology.ts';
-import { workflowRoutes } from './dr/workflow.ts';
 import { eventsRoutes } from './events.ts';
 import { lagRoutes } from './lag.ts';
 import { merkleCheckRoutes } from './merkle-check.ts';
@@ -43,9 +46,12 @@ export const replicationRoutes: readonly Route[] = [
   replicationDrReplaceOriginalRoute,
   replicationDrSafetyResumeRoute,
   replicationDrSafetySuspendRoute,
-  ...workflowRoutes,
+  replicationDrFailbackRoute,
+  replicationDrFailoverRoute,
+  replicationDrFollowRoute,
   replicationDrServingRoute,
   replicationDrServingClusterRoute,
+  replicationDrSwitchoverRoute,
   replicationDrReportRoute,
   replicationDrReportsRoute,
   ...drPrimaryRoutes,

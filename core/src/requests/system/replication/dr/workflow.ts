@@ -1,14 +1,12 @@
-/** The endpoints of the DR workflows: failover, switchover, failback and follow. */
+/** The handlers that the DR workflows (failover, switchover, failback and follow) share. */
 
 import {
   sysReplicationDrFailback,
   sysReplicationDrFailover,
-  sysReplicationDrFollow,
-  sysReplicationDrSwitchover,
 } from '@holdfast/api/endpoints/sys-replication-failover';
 import type { Workflow } from '@holdfast/api/failover';
 import { accessQuestion } from '../../../kernel/authorization/access-question.ts';
-import { type SystemContext, systemRoute } from '../../../kernel/core.ts';
+import type { SystemContext } from '../../../kernel/core.ts';
 import { connectOptions } from '../connect-options.ts';
 import { checkListener } from '../status.ts';
 import { checkExactParameters } from './exact-parameters.ts';
@@ -37,15 +35,8 @@ const UNSET = {
   client_key_pem: '',
 };
 
-export const workflowRoutes = [
-  systemRoute(sysReplicationDrFailback, workflowHandlers('failback')),
-  systemRoute(sysReplicationDrFailover, workflowHandlers('failover')),
-  systemRoute(sysReplicationDrFollow, workflowHandlers('follow')),
-  systemRoute(sysReplicationDrSwitchover, workflowHandlers('switchover')),
-];
-
 /** Builds the handlers of one workflow. A read or a dry run returns its plan, and any other write runs it. */
-function workflowHandlers(workflow: Workflow) {
+export function workflowHandlers(workflow: Workflow) {
   const plan = async ({ core, fields }: Call) => ({
     data: await core.replication.workflows.plan(workflow, fields.cluster ?? ''),
   });

@@ -1,0 +1,8 @@
+import { sysReplicationDrSwitchover } from '@holdfast/api/endpoints/sys-replication-failover';
+import { systemRoute } from '../../../kernel/core.ts';
+import { workflowHandlers } from './workflow.ts';
+
+export const replicationDrSwitchoverRoute = systemRoute(
+  sysReplicationDrSwitchover,
+  workflowHandlers('switchover'),
+);
