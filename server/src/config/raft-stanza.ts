@@ -3,7 +3,7 @@ import { certificatesPem } from '@holdfast/api/pem';
 import { messageOf } from '@holdfast/api/values';
 import { AUTO_JOIN_DEFAULTS, type JoinTarget, type JoinTls } from '@holdfast/core/model/ha/join-target';
 import { parseAutoJoin } from '../raft/discovery/auto-join.ts';
-import type { BlockReader } from './block-reader.ts';
+import { type BlockReader, UNRESOLVED } from './block-reader.ts';
 import type { Findings, Positioned, SourcePosition } from './findings.ts';
 
 export type RaftSettings = {
@@ -81,7 +81,8 @@ function readTarget(block: BlockReader, place: SourcePosition): JoinTarget | und
   const port = block.int('auto_join_port', 0, 65_535)?.value || AUTO_JOIN_DEFAULTS.port;
   const tls = readTls(block, place);
   if (query !== undefined && address === undefined) {
-    return isValidQuery(query, findings)
+    // A member of a cluster must start without the secret, whose absence is already reported.
+    return query.value !== UNRESOLVED && isValidQuery(query, findings)
       ? { kind: 'discovery', query: query.value, scheme, port, tls }
       : undefined;
   }

@@ -45,6 +45,11 @@ test('every secret setting reads a reference as its value', () => {
   }
 });
 
+test('a dangling reference in auto_join stops only a new node', () => {
+  const { unobeyed } = read('storage "raft" { path = "d"\nretry_join { auto_join = "env://NONE" } }');
+  assert.match(String(unobeyed), /NONE, which is not set/);
+});
+
 test('a dangling reference stops a new node, and any node where the text itself is invalid', () => {
   using home = serverHome();
   const problem = /is not set|cannot be read|is empty/;
