@@ -16,6 +16,7 @@ import {
   RowKeys,
 } from '../../../storage/ledger/layout/rows.ts';
 import type { OldRows } from '../host.ts';
+import { PAGE_BYTES_MAX } from './copy-rows.ts';
 
 /** The format of frozen rows. Version 0.2.0 shows it in its error. */
 const FROZEN = '4 (Raft storage of Holdfast 0.3.0)';
@@ -68,4 +69,25 @@ export async function deleteFrozenRows(env: Env, rows: OldRows, signal: Signal):
     await rows.delete(from, keyAfter(last.key));
     from = keyAfter(last.key);
   }
+}
+
+/** Measures the rows, by reading them. Frozen rows count as none. */
+export async function sizeOfUnfrozenRows(
+  env: Env,
+  engine: StorageEngine,
+): Promise<{ readonly count: number; readonly bytes: number }> {
+  const { keys, isFrozen } = await currentRows(env, engine);
+  const size = { count: 0, bytes: 0 };
+  const range = {
+    from: keys.prefix,
+    to: prefixEnd(keys.prefix),
+    limit: engine.limits.rangeEntriesMax,
+    bytesMax: PAGE_BYTES_MAX,
+  };
+  for (let page = isFrozen ? [] : await engine.range(range); page.length > 0;) {
+    size.count += page.length;
+    for (const { key, value } of page) size.bytes += key.length + value.length;
+    page = await engine.range({ ...range, from: keyAfter(page.at(-1)?.key ?? '') });
+  }
+  return size;
 }

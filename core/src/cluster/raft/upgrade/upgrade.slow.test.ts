@@ -192,12 +192,13 @@ test('the other nodes finish when the one that has frozen the rows dies', async 
   await raft.close();
 });
 
-test('nodes without free space keep the frozen rows, and finish when there is space', async () => {
+test('nodes without free space leave the rows to 0.2.0, and finish when there is space', async () => {
   const raft = await OldCluster.of('a', 'b');
   for (const name of ['a', 'b']) raft.machine(name).hasFreeSpace = false;
   await raft.startAll('a', 'b');
   await raft.pass(11_000);
   assert.equal(logOf(raft.node('b'), /could not convert.*no space left/).length, 1);
+  assert.equal((await currentRows(raft.env, raft.engine)).isFrozen, false);
   raft.machine('a').hasFreeSpace = true;
   await raft.assertConverted();
   assert.deepEqual([copiesOf(raft, 'a'), copiesOf(raft, 'b')], [0, 1]);

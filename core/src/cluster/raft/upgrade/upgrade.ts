@@ -2,7 +2,7 @@
  * Converts a member whose cluster was founded by 0.2.0, and keeps its data as rows in etcd. The cluster serves nothing meanwhile,
  * and needs no keys for it:
  *
- *   1. the first node with a quorum freezes the rows with one commit: they are sequence 0 of the commit log
+ *   1. the first node with a quorum and room for a copy freezes the rows with one commit: they are sequence 0 of the commit log
  *   2. each node copies them into its embedded store, and commits the copy with one write to its root
  *   3. the active node deletes the rows
  *
@@ -19,7 +19,7 @@ import type { Member, OldRows } from '../host.ts';
 import type { MemberDataDeps } from '../member-data.ts';
 import { retryUntilSuccess } from '../retried.ts';
 import { COPY_GENERATION, copyRows } from './copy-rows.ts';
-import { deleteFrozenRows, freezeRows } from './frozen-rows.ts';
+import { deleteFrozenRows, freezeRows, sizeOfUnfrozenRows } from './frozen-rows.ts';
 
 /**
  * The copy stops this many bytes before the disk is too full for the cluster's writes. The Merkle index, which is built
@@ -41,16 +41,19 @@ export async function convertRows(
   signal: Signal,
 ): Promise<void> {
   const log = env.log.named('raft');
-  const afterPage = async (count: number) => {
+  const needSpace = async (count: number, bytes = 0) => {
     if (signal.aborted) throw signal.reason;
-    if (!(await host.hasFreeSpace(RESERVE_BYTES + count * INDEX_BYTES)))
+    if (!(await host.hasFreeSpace(RESERVE_BYTES + count * INDEX_BYTES + bytes)))
       throw new NoFreeSpace('no space left on device for a second copy of the data');
   };
   const attempt = async (): Promise<boolean> => {
-    const keys = await freezeRows(env, rows.engine);
-    await rows.raise();
     try {
-      return await copyRows({ env, source: rows.engine, keys, store, afterPage });
+      // Until the rows are frozen, 0.2.0 can still serve them.
+      const { count, bytes } = await sizeOfUnfrozenRows(env, rows.engine);
+      await needSpace(count, bytes);
+      const keys = await freezeRows(env, rows.engine);
+      await rows.raise();
+      return await copyRows({ env, source: rows.engine, keys, store, afterPage: needSpace });
     } catch (error) {
       if (!(error instanceof NoFreeSpace)) throw error;
       await store.engine.folders?.drop(COPY_GENERATION);
