@@ -58,9 +58,11 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     await roles.load();
     started.serving = await startServing(deps, calls);
     core.leaseQuotas.start();
-    await upgradeStoredData(core);
+    const isRecorded = await tryRecordVersion(core);
     if (core.barrier.ledger.features().includes('plugins')) await calls.recordUncleanStop();
     started.scope = startJobs(deps, started.serving, calls);
+    if (!isRecorded)
+      started.scope.retry('version record', () => core.store.transact((tx) => recordVersion(tx, core)));
     if (deps.runsBackups) await core.backups.start();
     await roles.start();
     return { kind: 'active', serving: started.serving, scope: started.scope, calls };
@@ -89,16 +91,14 @@ async function stop(core: Core, { serving, scope, calls }: Partial<ActiveRole>):
   ]);
 }
 
-async function upgradeStoredData(core: Core): Promise<void> {
-  const { env, store } = core;
+/** Returns false on a full disk, where reads must keep working. */
+async function tryRecordVersion(core: Core): Promise<boolean> {
   try {
-    await store.transact((tx) => recordVersion(tx, core));
+    await core.store.transact((tx) => recordVersion(tx, core));
+    return true;
   } catch (error) {
-    // Reads do not need the update, and must keep working on a full disk.
     if (!(error instanceof NoFreeSpace)) throw error;
-    env.log.named('core').write('warn', 'failed to update the version history; retrying at the next unseal', {
-      reason: error.message,
-    });
+    return false;
   }
 }
 

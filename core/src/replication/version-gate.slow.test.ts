@@ -89,18 +89,22 @@ test('new data is marked, also on a secondary and in a snapshot, and earlier dat
   assert.deepEqual([featuresOf(a), featuresOf(b)], [MARKS, MARKS]);
 });
 
-test('a node serves although its disk has no room for the marks', async () => {
+test('a node serves although its disk has no room for the marks, and stores them when it has', async () => {
   let isFull = false;
   const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
     isFull && writes.some(({ key }) => key.endsWith(LOCAL_MARK))
       ? Promise.reject(new NoFreeSpace('full'))
       : commit(writes, fence),
   );
-  const { vault, call } = await stage({ engine });
+  const env = testEnv();
+  const { vault, call } = await stage({ engine, env });
   await vault.core.store.transact(async (tx) => tx.delete(featureKey(LOCAL_MARK)));
   isFull = true;
   await call('update', `${DR}/primary/disable`);
   assert.deepEqual([vault.core.nodeState(), featuresOf({ vault })], ['active', [SHARED_MARK]]);
+  isFull = false;
+  await env.clock.advance(6000);
+  assert.deepEqual(featuresOf({ vault }), MARKS);
   await vault.close();
 });
 

@@ -69,7 +69,6 @@ export function restoreHooks(deps: PerformanceDeps): RestoreHooks {
  * ID. It runs before the role starts.
  */
 export async function detachCopy({ barrier, env, dr }: PerformanceDeps): Promise<void> {
-  if (barrier.ledger.features().length === 0) return;
   await barrier.transact(async (tx) => {
     if (!(await dr.takeCopyNote(tx))) return;
     const row = await loadRole(tx);

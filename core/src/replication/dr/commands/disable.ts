@@ -52,8 +52,7 @@ export function disable(dr: Dr, options: { readonly force: boolean } = { force: 
         const leave = async (tx: Tx) => {
           await deleteAll(tx, SECONDARIES_PREFIX);
           for (const key of [CONTACT_KEY, PROMOTION_KEY, PUBLIC_KEY_KEY, OPERATION_TOKEN_KEY]) tx.delete(key);
-          if (decision.epoch === 'next' && barrier.ledger.features().length > 0)
-            tx.put(COPY_NOTE.key, COPY_NOTE.value);
+          if (decision.epoch === 'next') tx.put(COPY_NOTE.key, COPY_NOTE.value);
           const applied = dr.source.applied();
           if (applied !== undefined) {
             // Only a promotion says that it replaces its source.

@@ -515,8 +515,7 @@ async function restoreAsCopy(dr: Dr, staged: Staged, options: RestoreOptions): P
     unresolved: unresolvedIn(own),
   });
   await putOwn(staged.ledger, [restoreNote(staged.ledger, time), unreported, RESTORED_KEYS]);
-  if (staged.ledger.features().length > 0) await putOwn(staged.ledger, [COPY_NOTE]);
-  await putOwn(staged.ledger, [noteOfCopy(options.replacesOriginal ? 'replaces' : 'kept')]);
+  await putOwn(staged.ledger, [COPY_NOTE, noteOfCopy(options.replacesOriginal ? 'replaces' : 'kept')]);
   await stageSeal(dr, staged, options.givenKeys);
   mustAllow(dr.state.role(), 'restore');
   dr.log.write('warn', 'this server is replacing all its data with a snapshot of another cluster', {
