@@ -106,18 +106,13 @@ test('a lost lock, policy change and revocation are applied at the rejoin, and a
   assert.deepEqual(statuses, [503, 404, 403]);
 });
 
-test('no token of a namespace operates a DR secondary, and none is created while a secondary is away', async () => {
+test('no token of a namespace operates a DR secondary, also of one that was created while it was away', async () => {
   const { sites, a, b } = await Sites.pair();
   await sites.part(a, b);
   await a.restart();
   await sites.settle(a.write('sys/unseal', { key: a.keys.unseal }));
-  assert.match(
-    (await sites.settle(a.send('update', 'sys/namespaces/red'))).text('errors'),
-    /feature namespaces/,
-  );
+  const red = await sites.settle(Team.create(a, 'red'));
   sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
-  const red = await Team.create(a, 'red');
   const batch = (await red.write('auth/token/create-orphan', { type: 'batch', ttl: '1h' })).text(
     'auth.client_token',
   );
