@@ -23,7 +23,7 @@ type RowsCopy = {
   afterPage(rows: number): Promise<void>;
 };
 
-export const PAGE_BYTES_MAX: number = 512 * 1024;
+const PAGE_BYTES_MAX = 512 * 1024;
 const OURS = new RowKeys(COPY_GENERATION);
 
 /** Returns false if the copy is incomplete because the rows are being deleted, which begins with their head row. */

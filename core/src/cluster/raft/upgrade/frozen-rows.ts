@@ -8,6 +8,7 @@ import type { Bytes } from '../../../base/bytes.ts';
 import type { Env, Signal } from '../../../base/env.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { keyAfter, prefixEnd, type StorageEngine } from '../../../storage/engine/engine.ts';
+import { pagesOf } from '../../../storage/ledger/integrity/scan.ts';
 import {
   CURRENT_ROW,
   decodeDocument,
@@ -16,7 +17,6 @@ import {
   RowKeys,
 } from '../../../storage/ledger/layout/rows.ts';
 import type { OldRows } from '../host.ts';
-import { PAGE_BYTES_MAX } from './copy-rows.ts';
 
 /** The format of frozen rows. Version 0.2.0 shows it in its error. */
 const FROZEN = '4 (Raft storage of Holdfast 0.3.0)';
@@ -78,16 +78,10 @@ export async function sizeOfUnfrozenRows(
 ): Promise<{ readonly count: number; readonly bytes: number }> {
   const { keys, isFrozen } = await currentRows(env, engine);
   const size = { count: 0, bytes: 0 };
-  const range = {
-    from: keys.prefix,
-    to: prefixEnd(keys.prefix),
-    limit: engine.limits.rangeEntriesMax,
-    bytesMax: PAGE_BYTES_MAX,
-  };
-  for (let page = isFrozen ? [] : await engine.range(range); page.length > 0;) {
+  if (isFrozen) return size;
+  for await (const page of pagesOf(engine, keys.prefix)) {
     size.count += page.length;
     for (const { key, value } of page) size.bytes += key.length + value.length;
-    page = await engine.range({ ...range, from: keyAfter(page.at(-1)?.key ?? '') });
   }
   return size;
 }
