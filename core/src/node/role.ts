@@ -17,6 +17,7 @@ import { loadEpochs } from '../requests/serving/epochs.ts';
 import { ServingScope } from '../requests/serving/serving-scope.ts';
 import { reviewNewSets } from '../requests/system/replication/stranded/review.ts';
 import { recordVersion } from '../requests/system/version-history.ts';
+import type { Tx } from '../storage/barrier/store.ts';
 import { NoFreeSpace } from '../storage/engine/engine.ts';
 
 export type ActiveRole = {
@@ -58,11 +59,9 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     await roles.load();
     started.serving = await startServing(deps, calls);
     core.leaseQuotas.start();
-    const isRecorded = await tryRecordVersion(core);
+    await storeVersion(core);
     if (core.barrier.ledger.features().includes('plugins')) await calls.recordUncleanStop();
     started.scope = startJobs(deps, started.serving, calls);
-    if (!isRecorded)
-      started.scope.retry('version record', () => core.store.transact((tx) => recordVersion(tx, core)));
     if (deps.runsBackups) await core.backups.start();
     await roles.start();
     return { kind: 'active', serving: started.serving, scope: started.scope, calls };
@@ -91,14 +90,14 @@ async function stop(core: Core, { serving, scope, calls }: Partial<ActiveRole>):
   ]);
 }
 
-/** Returns false on a full disk, where reads must keep working. */
-async function tryRecordVersion(core: Core): Promise<boolean> {
+/** On a full disk reads must keep working, so the version and the marks then go with the next write. */
+async function storeVersion(core: Core): Promise<void> {
+  const record = (tx: Tx) => recordVersion(tx, core);
   try {
-    await core.store.transact((tx) => recordVersion(tx, core));
-    return true;
+    await core.store.transact(record);
   } catch (error) {
     if (!(error instanceof NoFreeSpace)) throw error;
-    return false;
+    core.barrier.addToNextWrite(record);
   }
 }
 

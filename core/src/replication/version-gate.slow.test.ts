@@ -20,6 +20,7 @@ import {
 import { addDrSecondary, reopen } from '../testing/performance/steps.ts';
 import { errorsOf, RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
+import { servedSite } from '../testing/served.ts';
 import { type Node, SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
 import { stage } from '../testing/stage.ts';
@@ -89,23 +90,32 @@ test('new data is marked, also on a secondary and in a snapshot, and earlier dat
   assert.deepEqual([featuresOf(a), featuresOf(b)], [MARKS, MARKS]);
 });
 
-test('a node serves although its disk has no room for the marks, and stores them when it has', async () => {
+test('a node serves although its disk has no room for the marks, and stores no write without them', async () => {
   let isFull = false;
   const engine = engineWithCommit(new MemoryDisk(), (commit, writes, fence) =>
     isFull && writes.some(({ key }) => key.endsWith(LOCAL_MARK))
       ? Promise.reject(new NoFreeSpace('full'))
       : commit(writes, fence),
   );
-  const env = testEnv();
-  const { vault, call } = await stage({ engine, env });
+  const { vault, call } = await stage({ engine });
   await vault.core.store.transact(async (tx) => tx.delete(featureKey(LOCAL_MARK)));
   isFull = true;
   await call('update', `${DR}/primary/disable`);
   assert.deepEqual([vault.core.nodeState(), featuresOf({ vault })], ['active', [SHARED_MARK]]);
+  const write = async () => (await call('update', 'cubbyhole/x', { a: 'b' })).status;
+  assert.equal(await write(), 500);
+  assert.equal((await call('delete', 'sys/policies/acl/none')).status, 204);
   isFull = false;
-  await env.clock.advance(6000);
-  assert.deepEqual(featuresOf({ vault }), MARKS);
+  assert.deepEqual([await write(), featuresOf({ vault })], [204, MARKS]);
   await vault.close();
+});
+
+test('a request worker hands its write over while the marks are still to be stored', async () => {
+  const { site, one } = await servedSite();
+  site.vault.core.barrier.addToNextWrite(async (tx) => putJson(tx, featureKey(GATED), {}));
+  assert.equal((await one.try('update', 'kv/data/x', { data: { value: 1 } })).status, 200);
+  assert.ok(featuresOf(site).includes(GATED));
+  await one.put('x', 2);
 });
 
 test('a performance secondary marks its own data, and leaves the shared data to its primary', async () => {

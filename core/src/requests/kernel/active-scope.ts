@@ -61,8 +61,6 @@ export type ActiveDeps = OutsideDeps & {
 
 /** A handle on the running background jobs of the active role. */
 export interface ActiveScope {
-  /** Repeats `work` as the job `name`, until it succeeds. */
-  retry(name: string, work: () => Promise<unknown>): void;
   /** Ends every task and waits for them. */
   end(): Promise<void>;
 }
@@ -96,7 +94,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   const { env, store, barrier, mounts, tokens, backends } = deps;
   const scope = createScope();
   const jobs = new Jobs(env, undefined, scope);
-  const job = (name: string, run: (signal: Signal) => Promise<number | 'done'>, wakeup?: Wakeup) =>
+  const job = (name: string, run: (signal: Signal) => Promise<number>, wakeup?: Wakeup) =>
     jobs.loop({ name, run, failure: ['warn', `${name} failed; retrying`], retryMs: () => RETRY_MS }, wakeup);
   // A leased job runs only while this primary holds its write lease. A promoted cluster may have renewed a lease or rotated a
   // password, and a partitioned primary must not undo that.
@@ -210,7 +208,6 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
     return ROTATION_CHECK_MS;
   });
   return {
-    retry: (name, work) => job(name, () => work().then(() => 'done')),
     async end() {
       unwatch();
       unwatchCatalog?.();

@@ -12,7 +12,7 @@ import { type Bytes, EMPTY, equalConstantTime, toHex, utf8, wipe } from '../../b
 import { uuid } from '../../base/ids.ts';
 import { TRANSACTION_RETRIES_MAX } from '../../base/limits.ts';
 import { LARGE_BYTES, type Pace, paceOf } from '../../base/pace.ts';
-import { badRequest, Fault, sealedRefusal } from '../../base/refusal.ts';
+import { badRequest, Fault, needsWriter, sealedRefusal } from '../../base/refusal.ts';
 import { slabUtf8 } from '../../base/slab.ts';
 import type { Entry } from '../engine/engine.ts';
 import type { LedgerEnv } from '../ledger/env.ts';
@@ -117,6 +117,7 @@ class AesGcmBarrier implements BarrierControl {
   #rootKeys: RootKeys | undefined;
   #keyring: OpenKeyring | undefined;
   #watch: CommitWatch | undefined;
+  #withNextWrite: ((tx: Tx) => Promise<void>) | undefined;
   #encryptions = 0;
   #encryptionsStored = 0;
   #cipherUses = 0;
@@ -470,6 +471,7 @@ class AesGcmBarrier implements BarrierControl {
   }
 
   async commitEncrypted(ledgerTx: LedgerTransaction): Promise<void> {
+    if (this.#withNextWrite !== undefined) needsWriter();
     await this.#gate.pass();
     const keyring = this.#open();
     const due = this.#dueCount(keyring);
@@ -481,6 +483,15 @@ class AesGcmBarrier implements BarrierControl {
   setCaching(allowed: Caching): void {
     this.#cache.enable(allowed === true);
     this.#caughtUpCache.enable(allowed === 'caught-up');
+  }
+
+  addToNextWrite(work: (tx: Tx) => Promise<void>): void {
+    this.#withNextWrite = (tx) => {
+      tx.afterCommit(() => {
+        this.#withNextWrite = undefined;
+      });
+      return work(tx);
+    };
   }
 
   watchCommits(watch: CommitWatch): void {
@@ -627,6 +638,7 @@ class AesGcmBarrier implements BarrierControl {
     const tx = new BarrierTx({ ledgerTx, keyring, cache: this.#cache, writable, env: this.#env });
     try {
       const result = await work(tx);
+      if (this.#withNextWrite !== undefined && storesReplicated(tx)) await this.#withNextWrite(tx);
       // What is encrypted before a rotation of the root key must not be committed after it.
       if (tx.writes.size > 0) ledgerTx.observe(ROOT_KEYS_KEY);
       if (
@@ -939,6 +951,10 @@ function putChain(tx: Tx, { chain }: RootKeys): void {
 function writesSet({ writes }: BarrierTx): boolean {
   for (const key of writes.keys()) if (isSetKey(key)) return true;
   return false;
+}
+
+function storesReplicated({ writes }: BarrierTx): boolean {
+  return writes.entries().some(([key, value]) => value !== undefined && !key.startsWith('own/'));
 }
 
 function isLarge({ writes }: BarrierTx): boolean {

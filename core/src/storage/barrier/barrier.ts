@@ -197,6 +197,11 @@ export interface BarrierControl extends Store {
    * only for what is not cached. `work` must not read below `own/`, whose changes are in no WAL entry.
    */
   readCaughtUp<T>(work: (tx: ReadTx) => Promise<T>): Promise<T>;
+  /**
+   * Adds `work` to every transaction that stores a replicated entry, until one of them has committed. Request workers hand their
+   * writes over meanwhile. Transactions that only delete, or only write below `own/`, stay as they are: a full storage needs them.
+   */
+  addToNextWrite(work: (tx: Tx) => Promise<void>): void;
   /** Sets the commit watch. There is only one: a second call replaces it. */
   watchCommits(watch: CommitWatch): void;
   /** Creates a barrier over another ledger with its own root key, for the data that is staged while a secondary is enabled. */
