@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assumeRenewals, UNASSUMABLE_KEY } from '../tokens/assumed-renewal.ts';
+import { authLeaseId } from '../tokens/keys.ts';
+import { lookupByAccessor, lookupToken, lookupTokenById, storedToken } from '../tokens/lookup.ts';
+import { getLease, storedLease } from './lookup.ts';
 import { renewLease } from './renew.ts';
 import { expireDue } from './testing/expire.ts';
 import { leaseWorld } from './testing/world.ts';
@@ -40,8 +43,26 @@ test('a lease lives for its last duration from the end of the former primary, an
   const { world, lease, failOver, revokedBy, at } = await leased({ ttlMs: 10 * MINUTE_MS });
   await failOver(1, 4);
   assert.equal(await revokedBy(10), undefined);
-  assert.equal((await world.lease(lease.id))?.expireTime, at(14));
+  assert.equal((await world.store.read((tx) => storedLease(tx, lease.id)))?.expireTime, at(14));
   assert.equal(await revokedBy(13.9, 14), 14);
+});
+
+test('every loader returns the assumed renewal, unless it is asked for the stored times', async () => {
+  const { world, lease, failOver, at } = await leased({ ttlMs: 10 * MINUTE_MS });
+  const { text, entry } = await world.create({ ttlMs: 10 * MINUTE_MS });
+  await failOver(1, 4);
+  await world.store.read(async (tx) => {
+    for (const found of [
+      await lookupToken(tx, world.deps, text),
+      await lookupTokenById(tx, world.deps, entry.id),
+      await lookupByAccessor(tx, world.deps, entry.accessor),
+      await getLease(tx, world.deps, authLeaseId(entry)),
+      await getLease(tx, world.deps, lease.id),
+    ])
+      assert.deepEqual([found?.expireTime, found?.graceEnd], [at(14), at(14)]);
+    assert.equal((await storedToken(tx, world.deps, text))?.expireTime, at(10));
+    assert.equal((await storedLease(tx, lease.id))?.expireTime, at(10));
+  });
 });
 
 test('a second failover continues from the renewal that the first has assumed', async () => {

@@ -7,15 +7,13 @@
 import type { Migrated } from '../../base/as-migrated.ts';
 import { EMPTY } from '../../base/bytes.ts';
 import { type Namespace, sameNamespace } from '../../base/namespace.ts';
-import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
+import { putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { Json } from '../logical/request.ts';
 import { type MountEntry, parseMountPrefix } from '../mounts/mount.ts';
 import { mountByUuid } from '../mounts/table.ts';
-import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseExpiryKey, leaseKey, leaseOfTokenKey, leftLeaseKey } from '../tokens/keys.ts';
-import { lookupTokenById } from '../tokens/lookup.ts';
-import type { TokenEntry } from '../tokens/token.ts';
+import type { AfterFailover, Stored, TokenEntry } from '../tokens/token.ts';
 
 export type SecretLease = Migrated & {
   readonly kind: 'secret';
@@ -72,12 +70,8 @@ export type SecretLease = Migrated & {
 
 export type AuthLease = {
   readonly kind: 'auth';
-  readonly id: string;
   readonly path: string;
-  readonly tokenId: string;
-  readonly issueTime: number;
   readonly expireTime: number;
-  readonly lastRenewal: number | undefined;
   readonly renewable: boolean;
   readonly token: TokenEntry;
 };
@@ -89,29 +83,6 @@ export type LeaseRow = SecretLease | { readonly kind: 'auth'; readonly tokenId: 
 
 /** A row of the expiry index. */
 export type DueLease = { readonly id: string; readonly expireTime: number; readonly key: string };
-
-/** The lease with this id, or undefined. A secret's lease is found until it is revoked, even when overdue. */
-export async function getLease(tx: ReadTx, deps: TokenDeps, id: string): Promise<Lease | undefined> {
-  const row = await getJson<LeaseRow>(tx, leaseKey(id));
-  if (row === undefined || row.kind === 'secret') return row;
-  const token = await lookupTokenById(tx, deps, row.tokenId);
-  return token === undefined ? undefined : authLeaseOf(id, token);
-}
-
-function authLeaseOf(id: string, token: TokenEntry): AuthLease | undefined {
-  if (token.expireTime === undefined) return undefined;
-  return {
-    kind: 'auth',
-    id,
-    path: token.path,
-    tokenId: token.id,
-    issueTime: token.creationTime,
-    expireTime: token.expireTime,
-    lastRenewal: token.lastRenewalTime,
-    renewable: token.renewable,
-    token,
-  };
-}
 
 export function mountUuidOf({ storage }: SecretLease): string {
   return parseMountPrefix(storage).uuid;
@@ -133,17 +104,16 @@ export async function isRetained(tx: ReadTx, lease: Lease | undefined): Promise<
 }
 
 /** Returns Vault's reason why the lease cannot be renewed now, or undefined if it can. */
-export function renewalRefusal(lease: Lease | undefined, now: number, graceEnd?: number): string | undefined {
-  if (lease === undefined) return 'lease not found';
+export function renewalRefusal(lease: AfterFailover<Lease>, now: number): string | undefined {
   if (lease.kind === 'secret' && lease.irrevocable) {
     return 'lease is expired and has failed previous revocation attempts';
   }
-  if ((graceEnd ?? lease.expireTime) <= now) return 'lease expired';
+  if ((lease.graceEnd ?? lease.expireTime) <= now) return 'lease expired';
   return lease.renewable ? undefined : 'lease is not renewable';
 }
 
 /** Writes a secret's lease and its index rows; `old` is what it replaces. */
-export function putSecretLease(tx: Tx, lease: SecretLease, old?: SecretLease): void {
+export function putSecretLease(tx: Tx, lease: Stored<SecretLease>, old?: Stored<SecretLease>): void {
   if (old !== undefined) deleteIndexRows(tx, old);
   putJson(tx, leaseKey(lease.id), lease);
   if (lease.tokenId !== '') tx.put(leaseOfTokenKey(lease.tokenId, lease.id), EMPTY);
@@ -151,7 +121,7 @@ export function putSecretLease(tx: Tx, lease: SecretLease, old?: SecretLease): v
   tx.put(dueKey(lease), EMPTY);
 }
 
-export function deleteSecretLease(tx: Tx, lease: SecretLease): void {
+export function deleteSecretLease(tx: Tx, lease: Stored<SecretLease>): void {
   deleteIndexRows(tx, lease);
   tx.delete(leaseKey(lease.id));
 }

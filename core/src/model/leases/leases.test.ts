@@ -426,7 +426,7 @@ test('a lease that ends while its engine works is neither confirmed nor extended
   const revoke = (id: string) => store.transact((tx) => revokeLease(tx, deps, id));
   const expire = async () => env.clock.setNow(env.clock.now() + HOUR_MS);
   const confirm = (lease: SecretLease) => store.transact((tx) => confirmLease(tx, deps, lease, lease));
-  const extend = (lease: SecretLease) => store.transact((tx) => intendRenewal(tx, deps, lease));
+  const extend = (lease: SecretLease) => store.transact((tx) => intendRenewal(tx, lease));
   for (const end of [revoke, expire]) {
     const lease = await register({ token, unconfirmed: true });
     await end(lease.id);

@@ -18,12 +18,13 @@ import {
   putRenewedToken,
 } from '../tokens/assumed-renewal.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
-import { lookupTokenById } from '../tokens/lookup.ts';
+import { storedTokenById } from '../tokens/lookup.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { calculateTtl, type TtlLimits } from '../tokens/ttl.ts';
 import { lifetimeOfLease } from './assumed-renewal.ts';
-import { graceEnd } from './grace.ts';
-import { getLease, putSecretLease, renewalRefusal, type SecretLease } from './lease.ts';
+import { leaseAfterFailover } from './grace.ts';
+import { putSecretLease, renewalRefusal, type SecretLease } from './lease.ts';
+import { getLease, storedLease } from './lookup.ts';
 
 export type TokenRenewal = {
   /** The requested increment; 0 repeats the previous duration. */
@@ -49,7 +50,7 @@ export async function renewToken(
   if (entry.type === 'batch') throw badRequest('batch tokens cannot be renewed');
   tx.afterCommit(stopwatch(deps.env, 'vault.expire.renew-token'));
   const now = deps.env.clock.now();
-  const stored = await lookupTokenById(tx, deps, entry.id);
+  const stored = await storedTokenById(tx, deps, entry.id);
   if (stored === undefined) throw badRequest('token not found');
   // The root token of init has no lease at all, so Vault does not find one.
   if (stored.path === 'auth/token/root') throw badRequest('invalid lease ID');
@@ -98,12 +99,13 @@ export async function renewedLease(
   { incrementMs, limits, ttlMs, maxTtlMs }: SecretRenewal,
 ): Promise<RenewedLease & { readonly before: SecretLease }> {
   const now = deps.env.clock.now();
-  const lease = await getLease(tx, deps, id);
-  const refusal = renewalRefusal(lease, now, await graceEnd(tx, lease, now, deps));
-  if (lease === undefined || refusal !== undefined) throw badRequest(refusal ?? 'lease not found');
-  if (lease.kind === 'auth') throw badRequest('tokens cannot be renewed through this endpoint');
+  const lease = await storedLease(tx, id);
+  const current = await (lease ? leaseAfterFailover(tx, lease, now, deps) : getLease(tx, deps, id));
+  const refusal = current === undefined ? 'lease not found' : renewalRefusal(current, now);
+  if (refusal !== undefined) throw badRequest(refusal);
+  if (lease === undefined) throw badRequest('tokens cannot be renewed through this endpoint');
   // Its token was revoked, and the job has not reached this lease yet.
-  if (lease.tokenId !== '' && (await lookupTokenById(tx, deps, lease.tokenId)) === undefined) {
+  if (lease.tokenId !== '' && (await storedTokenById(tx, deps, lease.tokenId)) === undefined) {
     throw badRequest('lease not found');
   }
   const {
@@ -133,9 +135,9 @@ export async function renewedLease(
 }
 
 /** Stores the intent before an engine extends the secret. Refusal 400 when the lease has been revoked since it was read. */
-export async function intendRenewal(tx: Tx, deps: TokenDeps, { id, expireTime }: SecretLease): Promise<void> {
-  const lease = await getLease(tx, deps, id);
-  if (lease?.kind !== 'secret') throw badRequest('lease not found');
+export async function intendRenewal(tx: Tx, { id, expireTime }: SecretLease): Promise<void> {
+  const lease = await storedLease(tx, id);
+  if (lease === undefined) throw badRequest('lease not found');
   if (lease.revoked) throw badRequest('lease expired');
   putSecretLease(tx, { ...lease, renewingUntil: expireTime }, lease);
 }

@@ -12,7 +12,7 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Store, Tx } from '../../storage/barrier/store.ts';
 import type { TokenDeps } from '../tokens/deps.ts';
 import { LEASE_PREFIX, leaseKey, tokenKey } from '../tokens/keys.ts';
-import { lookupTokenById } from '../tokens/lookup.ts';
+import { storedTokenById } from '../tokens/lookup.ts';
 import type { LeaseOwner } from '../tokens/owner.ts';
 import {
   addRevokedPrefix,
@@ -111,7 +111,7 @@ export async function repeatPrefixJob(tx: Tx, deps: TokenDeps, job: PrefixJob): 
 export async function releaseLease(tx: Tx, deps: TokenDeps, id: string): Promise<boolean> {
   const lease = await getJson<LeaseRow>(tx, leaseKey(id));
   if (lease?.kind !== 'secret' || lease.revoked || lease.unconfirmed) return false;
-  if (lease.tokenId !== '' && !(await lookupTokenById(tx, deps, lease.tokenId))) return false;
+  if (lease.tokenId !== '' && !(await storedTokenById(tx, deps, lease.tokenId))) return false;
   if ((await pendingEndOf(tx, deps, lease)) === 'revoked') return false;
   deleteSecretLease(tx, lease);
   return true;

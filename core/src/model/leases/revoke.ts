@@ -9,6 +9,7 @@ import type { TokenDeps } from '../tokens/deps.ts';
 import { leaseKey, leaseOfTokenKey } from '../tokens/keys.ts';
 import { revokeTree } from '../tokens/revoke.ts';
 import { deleteSecretLease, type LeaseRow, putSecretLease, type SecretLease } from './lease.ts';
+import { storedLease } from './lookup.ts';
 
 /** `ended` if the lease is gone, `due` if its engine has yet to be called, undefined if there is no such lease. */
 export type RevokeOutcome = 'ended' | 'due' | undefined;
@@ -48,29 +49,29 @@ export async function claimRevocation(
   claimMs: number,
 ): Promise<void> {
   await revokeLease(tx, deps, id, force);
-  const row = await getJson<LeaseRow>(tx, leaseKey(id));
-  if (row?.kind !== 'secret' || row.unconfirmed) return;
+  const row = await storedLease(tx, id);
+  if (row === undefined || row.unconfirmed) return;
   putSecretLease(tx, { ...row, retryTime: deps.env.clock.now() + claimMs }, row);
 }
 
 /** Revokes a secret that has been created, but that no client will receive. */
 export async function revokeUndelivered(tx: Tx, deps: TokenDeps, id: string): Promise<void> {
-  const row = await getJson<LeaseRow>(tx, leaseKey(id));
-  if (row?.kind !== 'secret') return;
+  const row = await storedLease(tx, id);
+  if (row === undefined) return;
   const { unconfirmed: _over, cancelled: _known, ...created } = row;
   makeDue(tx, deps, created, false, row);
 }
 
 /** Removes the lease of a secret that is revoked, or was never created. */
 export async function dropLease(tx: Tx, id: string): Promise<void> {
-  const row = await getJson<LeaseRow>(tx, leaseKey(id));
-  if (row?.kind === 'secret') deleteSecretLease(tx, row);
+  const row = await storedLease(tx, id);
+  if (row !== undefined) deleteSecretLease(tx, row);
 }
 
 /** Stores why the engine could not revoke a secret, for lookups. */
 export async function noteRevokeError(tx: Tx, id: string, failure: unknown): Promise<void> {
-  const row = await getJson<LeaseRow>(tx, leaseKey(id));
-  if (row?.kind === 'secret') putSecretLease(tx, { ...row, revokeError: revokeErrorOf(failure) }, row);
+  const row = await storedLease(tx, id);
+  if (row !== undefined) putSecretLease(tx, { ...row, revokeError: revokeErrorOf(failure) }, row);
 }
 
 export function revokeErrorOf(failure: unknown): string {

@@ -27,6 +27,7 @@ export type EpochStart = Pick<Epoch, 'id' | 'time'> & {
 
 /** An authenticated caller. Only the kernel creates one, so it proves that the request was authenticated. */
 export type Caller = {
+  /** With its stored times. To show them, use a lookup or `tokenAfterFailover`. */
   readonly token: TokenEntry;
   /** The token text as it was presented. Secret. */
   readonly tokenText: string;

@@ -18,7 +18,7 @@ import type { Feature } from '../../storage/ledger/features.ts';
 import { findMountInCluster } from '../mounts/table.ts';
 import type { IssuerDeps } from './deps.ts';
 import { authLeaseId, leaseExpiryKey, tokenKey } from './keys.ts';
-import type { TokenEntry } from './token.ts';
+import type { Stored, TokenEntry } from './token.ts';
 
 /** The feature flag that guarantees that every node that could be promoted implements assumed renewals. */
 export const ASSUMED_RENEWALS_FEATURE: Feature = 'local-assumed-renewals';
@@ -146,7 +146,7 @@ export async function tokenAsAssumed(
 }
 
 /** Stores a token with another expiry time, and moves its row of the expiry index. */
-export function putRenewedToken(tx: Tx, renewed: TokenEntry, before: TokenEntry): void {
+export function putRenewedToken(tx: Tx, renewed: Stored<TokenEntry>, before: Stored<TokenEntry>): void {
   const id = authLeaseId(before);
   if (before.expireTime !== undefined) tx.delete(leaseExpiryKey(before.expireTime, id));
   if (renewed.expireTime !== undefined) tx.put(leaseExpiryKey(renewed.expireTime, id), EMPTY);

@@ -10,7 +10,7 @@ import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { lifetimeOfToken, tokenAsAssumed } from './assumed-renewal.ts';
 import type { IssuerDeps } from './deps.ts';
-import type { TokenEntry } from './token.ts';
+import type { AfterFailover, Stored, TokenEntry } from './token.ts';
 
 /** Times are ms since 1970. */
 export type Grace = {
@@ -71,42 +71,20 @@ export function extendedExpiryUnderGrace(
   return end > Math.max(now, life.expireTime) ? end : undefined;
 }
 
-/**
- * A token or lease as failovers have left it. Whatever shows or exports one needs both parts. A write starts from the stored entry,
- * because the expiry index has the stored end.
- */
-export type AfterFailover<Entry> = {
-  /** The entry with the renewal that is assumed for it, or else the stored one. */
-  readonly assumed: Entry;
-  /** Until when it lives beyond its stored end: by the assumed renewal, and then by the grace period. */
-  readonly graceEnd: number | undefined;
-};
-
 export async function tokenAfterFailover(
   tx: ReadTx,
-  stored: TokenEntry,
+  stored: Stored<TokenEntry>,
   now: number,
   deps?: IssuerDeps,
 ): Promise<AfterFailover<TokenEntry>> {
-  if (stored.expireTime === undefined || !stored.renewable) return { assumed: stored, graceEnd: undefined };
-  const assumed = await tokenAsAssumed(tx, stored, now, deps);
-  const { expireTime = stored.expireTime, lastRenewalTime: renewed = assumed.creationTime } = assumed;
-  const assumedEnd = assumed !== stored && expireTime > now ? expireTime : undefined;
+  if (stored.expireTime === undefined || !stored.renewable) return stored;
+  const token = await tokenAsAssumed(tx, stored, now, deps);
+  const { expireTime = stored.expireTime, lastRenewalTime: renewed = token.creationTime } = token;
+  let graceEnd = token !== stored && expireTime > now ? expireTime : undefined;
   const grace = await graceAt(tx, now);
-  if (grace?.tokenMaxTtlMs === undefined) return { assumed, graceEnd: assumedEnd };
-  const limit = (await lifetimeOfToken(tx, assumed))?.limit(grace.tokenMaxTtlMs) ?? expireTime;
-  return {
-    assumed,
-    graceEnd: extendedExpiryUnderGrace(grace, { renewed, expireTime, limit }, now) ?? assumedEnd,
-  };
-}
-
-/** The `graceEnd` of a token, if there is one. */
-export async function tokenGraceEnd(
-  tx: ReadTx,
-  stored: TokenEntry | undefined,
-  now: number,
-  deps?: IssuerDeps,
-): Promise<number | undefined> {
-  return stored && (await tokenAfterFailover(tx, stored, now, deps)).graceEnd;
+  if (grace?.tokenMaxTtlMs !== undefined) {
+    const limit = (await lifetimeOfToken(tx, token))?.limit(grace.tokenMaxTtlMs) ?? expireTime;
+    graceEnd = extendedExpiryUnderGrace(grace, { renewed, expireTime, limit }, now) ?? graceEnd;
+  }
+  return graceEnd === undefined ? token : { ...token, graceEnd };
 }

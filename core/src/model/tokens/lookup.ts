@@ -3,6 +3,9 @@
  * token may still be live during a grace period. A token is also invalid while a prefix of its lease is being revoked, or while
  * it is suspended because its auth mount is absent. The latter needs performance replication, so `tx.isOutsideSet` skips that
  * check.
+ *
+ * A lookup returns the token as failovers have left it. `storedToken` and `storedTokenById` find the same tokens, with their stored
+ * times. They are for writes, and for authentication, which shows no time and must not get slower after a failover.
  */
 
 import { TOKEN_DEPTH_MAX, TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
@@ -15,12 +18,12 @@ import { liveChain } from '../namespaces/registry.ts';
 import { openBatch } from './batch.ts';
 import type { Creators } from './creators.ts';
 import type { IssuerDeps, TokenDeps } from './deps.ts';
-import { tokenGraceEnd } from './grace.ts';
+import { tokenAfterFailover } from './grace.ts';
 import { openImportedBatch } from './imported/batch.ts';
 import { accessorKey, accessorPrefix, revokedKey, tokenKey } from './keys.ts';
 import { belowRevoked, revokedPrefixes } from './revoked-prefixes.ts';
 import { isSuspended } from './suspension.ts';
-import type { TokenEntry } from './token.ts';
+import type { AfterFailover, TokenEntry } from './token.ts';
 import { isBatchText, isJwt, tokenIdOf } from './token-text.ts';
 
 /** The cleanup that remains after a token's revocation, and how its children are treated. */
@@ -33,8 +36,21 @@ export type RevokedToken = {
 
 type ClockDeps = IssuerDeps & { readonly env: Pick<TokenDeps['env'], 'clock'> };
 
+type Found = Promise<AfterFailover<TokenEntry> | undefined>;
+
 /** The entry behind a token text; undefined when it grants nothing, or belongs above or beside the namespace of `tx`. */
-export async function lookupToken(
+export async function lookupToken(tx: ReadTx, deps: TokenDeps, text: string): Found {
+  const stored = await storedToken(tx, deps, text);
+  return stored && tokenAfterFailover(tx, stored, tokenNow(deps, stored), deps);
+}
+
+/** The live service token with this storage id, in whichever namespace. */
+export async function lookupTokenById(tx: ReadTx, deps: ClockDeps, id: string): Found {
+  const stored = await storedTokenById(tx, deps, id);
+  return stored && tokenAfterFailover(tx, stored, tokenNow(deps, stored), deps);
+}
+
+export async function storedToken(
   tx: ReadTx,
   deps: TokenDeps,
   text: string,
@@ -43,26 +59,25 @@ export async function lookupToken(
   if (isBatchText(text)) return visibleIn(tx, await lookupBatch(tx, deps, text));
   if (isJwt(text)) {
     const inner = await deps.jwtTokenText?.(tx, deps, text);
-    return inner === undefined || isJwt(inner) ? undefined : lookupToken(tx, deps, inner);
+    return inner === undefined || isJwt(inner) ? undefined : storedToken(tx, deps, inner);
   }
   const id = await tokenIdOf(tx, deps, text);
-  return id === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, id));
+  return id === undefined ? undefined : visibleIn(tx, await storedTokenById(tx, deps, id));
 }
 
 function visibleIn({ namespace }: ReadTx, entry: TokenEntry | undefined): TokenEntry | undefined {
   return isWithin(entry?.namespace, namespace) ? entry : undefined;
 }
 
-/** The live service token with this storage id, in whichever namespace. */
-export async function lookupTokenById(
+export async function storedTokenById(
   tx: ReadTx,
   deps: ClockDeps,
   id: string,
 ): Promise<TokenEntry | undefined> {
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
+  if (entry === undefined) return undefined;
   const now = tokenNow(deps, entry);
-  if (entry === undefined || (isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now, deps))))
-    return undefined;
+  if (isExpired(entry, now) && !(await tokenAfterFailover(tx, entry, now, deps)).graceEnd) return undefined;
   if (belowRevoked(await revokedPrefixes(tx), entry)) return undefined;
   if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return undefined;
   if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
@@ -75,18 +90,14 @@ export async function revocableToken(
   deps: TokenDeps,
   id: string,
 ): Promise<TokenEntry | undefined> {
-  const live = await lookupTokenById(tx, deps, id);
+  const live = await storedTokenById(tx, deps, id);
   if (live !== undefined || !(await isInSet(tx))) return live;
   const entry = await getFrozenJson<TokenEntry>(tx, tokenKey(id));
   return entry && !isExpired(entry, tokenNow(deps, entry)) ? entry : undefined;
 }
 
 /** The live token with this accessor. Batch tokens have none. */
-export async function lookupByAccessor(
-  tx: ReadTx,
-  deps: TokenDeps,
-  accessor: string,
-): Promise<TokenEntry | undefined> {
+export async function lookupByAccessor(tx: ReadTx, deps: TokenDeps, accessor: string): Found {
   const id = await tokenIdOfAccessor(tx, accessor);
   return id === undefined ? undefined : visibleIn(tx, await lookupTokenById(tx, deps, id));
 }
@@ -109,8 +120,8 @@ export function listAccessors(
 }
 
 /** The current time, on the clock by which the token's expiry was set. */
-export function tokenNow({ env }: ClockDeps, entry: TokenEntry | undefined): number {
-  return nowFor(env.clock, entry?.lastRenewalTime ?? entry?.creationTime ?? 0);
+export function tokenNow({ env }: ClockDeps, entry: TokenEntry): number {
+  return nowFor(env.clock, entry.lastRenewalTime ?? entry.creationTime);
 }
 
 /** Whether a token has expired, which it has at exactly its expiry time. */
@@ -138,7 +149,7 @@ export async function ancestors(
       return { alive: revoked?.children === 'orphan', depth };
     }
     const now = tokenNow(deps, entry);
-    const ended = isExpired(entry, now) && !(await tokenGraceEnd(tx, entry, now, deps));
+    const ended = isExpired(entry, now) && !(await tokenAfterFailover(tx, entry, now, deps)).graceEnd;
     if (ended || belowRevoked(prefixes, entry)) return { alive: false, depth };
     if (!tx.isOutsideSet && (await isSuspended(tx, entry))) return { alive: false, depth };
     id = entry.parent;
@@ -152,6 +163,6 @@ async function lookupBatch(tx: ReadTx, deps: TokenDeps, text: string): Promise<T
   if (entry.namespace && !(await liveChain(tx, entry.namespace))) return undefined;
   // A batch token cannot be made an orphan later, since its parent is written inside it: its parent itself
   // must be there, as in Vault.
-  if (entry.parent !== '' && (await lookupTokenById(tx, deps, entry.parent)) === undefined) return undefined;
+  if (entry.parent !== '' && (await storedTokenById(tx, deps, entry.parent)) === undefined) return undefined;
   return entry;
 }

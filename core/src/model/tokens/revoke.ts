@@ -29,7 +29,7 @@ import {
   wrappedResponseKey,
 } from './keys.ts';
 import type { RevokedToken } from './lookup.ts';
-import { isWrappingToken, type TokenEntry } from './token.ts';
+import { isWrappingToken, type Stored, type TokenEntry } from './token.ts';
 
 /** The most rows that revoking one token touches: id, accessor, parent index, lease, expiry, revoked note. */
 const ROWS_OF_A_TOKEN = 6;
@@ -57,7 +57,7 @@ export async function revokeTree(
 export function revokeEntry(
   tx: Tx,
   deps: TokenDeps,
-  entry: TokenEntry,
+  entry: Stored<TokenEntry>,
   inlineRowsMax: number,
 ): Promise<void> {
   timeRevocation(tx, deps, 'vault.token.revoke-tree');
@@ -75,7 +75,7 @@ export async function revokeOrphan(tx: Tx, deps: TokenDeps, id: string): Promise
 }
 
 /** Revokes a token after its last use, and leaves its cubbyhole for the current request to read. */
-export async function revokeSpent(tx: Tx, entry: TokenEntry): Promise<void> {
+export async function revokeSpent(tx: Tx, entry: Stored<TokenEntry>): Promise<void> {
   await revokeOne(tx, entry, WITH_CHILDREN, 0);
 }
 

@@ -51,6 +51,18 @@ export type TokenEntry = Migrated & {
   readonly internal?: unknown;
 };
 
+/**
+ * A token or lease as failovers have left it, which is what the loaders return. Its times are those of the renewal that is assumed
+ * for it, if there is one.
+ */
+export type AfterFailover<Entry> = Entry & {
+  /** Until when it lives beyond its stored end: by the assumed renewal, and then by the grace period. Never stored. */
+  readonly graceEnd?: number;
+};
+
+/** What a write starts from, because the expiry index has the stored end. An `AfterFailover` does not have this type. */
+export type Stored<Entry> = Entry & { readonly graceEnd?: never };
+
 export const RESPONSE_WRAPPING_POLICY = 'response-wrapping';
 
 export function isWrappingToken(entry: TokenEntry): boolean {

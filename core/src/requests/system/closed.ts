@@ -4,7 +4,6 @@
  */
 import { sysClosed, sysClosedItem } from '@holdfast/api/endpoints/sys-closed';
 import { paceOf } from '../../base/pace.ts';
-import { withExternalCall } from '../../model/logical/external-call.ts';
 import { type Json, NO_CONTENT, type Response } from '../../model/logical/request.ts';
 import {
   closedItems,
@@ -17,7 +16,7 @@ import { mountRequestPath } from '../../model/mounts/mount.ts';
 import { MOUNT_TABLES } from '../../model/mounts/part-search.ts';
 import { eachMountInCluster } from '../../model/mounts/walk.ts';
 import type { Store } from '../../storage/barrier/store.ts';
-import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { type SystemContext, systemRoute, withSystemExternalCall } from '../kernel/core.ts';
 import { eachUse } from './plugins/usage.ts';
 
 const PAGE_ITEMS_MAX = 1000;
@@ -58,9 +57,8 @@ export const closedRoute = systemRoute(sysClosed, { read });
 /** Deletes an item that the conversion of a Vault or OpenBao snapshot left closed (stored but unusable). */
 export const closedItemRoute = systemRoute(sysClosedItem, {
   // A closed namespace can have more entries than one transaction deletes.
-  delete: withExternalCall({
-    // The kernel passes a SystemContext to every sys route.
-    prepare: async (context) => (context as SystemContext<typeof sysClosedItem>).fields.id,
+  delete: withSystemExternalCall({
+    prepare: async ({ fields }: SystemContext<typeof sysClosedItem>) => fields.id,
     async call(id, { writeAll }) {
       for (let isLeft = true; isLeft;) isLeft = await writeAll((tx) => deleteSomeOfClosedItem(tx, id));
     },

@@ -7,7 +7,7 @@ import { badRequest, notFound, Refusal } from '../../base/refusal.ts';
 import type { SecretLease } from '../../model/leases/lease.ts';
 import { withSubject } from '../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../model/logical/custom-metadata.ts';
-import { type ExternalContext, withExternalCall } from '../../model/logical/external-call.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { EMPTY_SCAN, SCAN_NAMES_MAX } from '../../model/logical/page.ts';
 import { isReset } from '../../model/logical/patch.ts';
 import { isScan, type Json, NO_CONTENT, type Response, warned } from '../../model/logical/request.ts';
@@ -28,7 +28,7 @@ import {
 } from '../../model/namespaces/registry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
-import { type SystemContext, systemRoute } from '../kernel/core.ts';
+import { type SystemContext, systemRoute, withSystemExternalCall } from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
 import { mountDeps } from '../kernel/mounts/deps.ts';
 import { deletionStep } from '../kernel/namespaces/deletion.ts';
@@ -169,9 +169,8 @@ async function runDeletion(
   return { status: 200, warnings: [STILL_DELETING] };
 }
 
-const remove = withExternalCall({
-  // The kernel passes a SystemContext to every sys route.
-  prepare: (context) => prepareDeletion(context as Call),
+const remove = withSystemExternalCall({
+  prepare: prepareDeletion,
   call: runDeletion,
   handle: async (_context, response: Response) => response,
 });

@@ -10,7 +10,7 @@ import { Memory } from '../../base/memory.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { newEntity, saveEntity } from '../../model/identity/entity.ts';
-import { getLease } from '../../model/leases/lease.ts';
+import { getLease } from '../../model/leases/lookup.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import { route } from '../../model/logical/context.ts';
 import { findMount, storeMount } from '../../model/mounts/table.ts';

@@ -3,11 +3,12 @@ import { sysRemount, sysRemountStatus } from '@holdfast/api/endpoints/sys-remoun
 import { uuid } from '../../base/ids.ts';
 import { relativeTo, sameNamespace } from '../../base/namespace.ts';
 import { badRequest, notFound } from '../../base/refusal.ts';
-import { getLease, type SecretLease } from '../../model/leases/lease.ts';
+import type { SecretLease } from '../../model/leases/lease.ts';
+import { storedLease } from '../../model/leases/lookup.ts';
 import { noteRevokeError, revokeErrorOf } from '../../model/leases/revoke.ts';
 import { releaseLease } from '../../model/leases/revoke-prefix.ts';
 import { withSubject } from '../../model/logical/context.ts';
-import { type ExternalContext, withExternalCall } from '../../model/logical/external-call.ts';
+import type { ExternalContext } from '../../model/logical/external-call.ts';
 import { admitPlugins, pluginsOfMount } from '../../model/logical/plugin-admission.ts';
 import type { Response } from '../../model/logical/request.ts';
 import { type Subject, subjectOfMounts } from '../../model/logical/subject.ts';
@@ -20,7 +21,13 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { isInSet } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
-import { type Core, type SystemContext, systemRoute, tokenDeps } from '../kernel/core.ts';
+import {
+  type Core,
+  type SystemContext,
+  systemRoute,
+  tokenDeps,
+  withSystemExternalCall,
+} from '../kernel/core.ts';
 import { serial } from '../kernel/matrix/serial.ts';
 import { mountDeps, secretsOutliveMove } from '../kernel/mounts/deps.ts';
 import { awaitedOfMount, revokeAwaited } from './leases/awaited.ts';
@@ -124,19 +131,17 @@ async function releaseLeases(
 ): Promise<readonly SecretLease[]> {
   const due: SecretLease[] = [];
   for (const secret of secrets) {
-    const isGone = (await getLease(tx, tokenDeps(core), secret.id)) === undefined;
+    const isGone = (await storedLease(tx, secret.id)) === undefined;
     if (!isGone && !(await releaseLease(tx, tokenDeps(core), secret.id))) due.push(secret);
   }
   return due;
 }
 
-const update = withExternalCall({
-  // The kernel passes a SystemContext to every sys route.
-  tryLocal: async (context) =>
-    (await prepare(context as Call)).secrets.length > 0 ? undefined : move(context as Call),
-  prepare: (context) => prepare(context as Call),
+const update = withSystemExternalCall({
+  tryLocal: async (call: Call) => ((await prepare(call)).secrets.length > 0 ? undefined : move(call)),
+  prepare,
   call: revokeFirst,
-  handle: (context) => move(context as Call),
+  handle: (call) => move(call),
 });
 
 /** Returns the mounts that a move affects: its source, any mount at the destination, and the destination namespace's system mount. */

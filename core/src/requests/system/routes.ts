@@ -47,12 +47,7 @@ import { leaderRoute } from './leader.ts';
 import { leasesLookupPrefixRoute, leasesLookupRoute } from './leases/lookup.ts';
 import { renewRoutes } from './leases/renew.ts';
 import { revokeRoutes } from './leases/revoke.ts';
-import {
-  leasesRevokeForceRoute,
-  leasesRevokePrefixRoute,
-  revokeForceRoute,
-  revokePrefixRoute,
-} from './leases/revoke-prefix.ts';
+import { revokePrefixRoutes } from './leases/revoke-prefix.ts';
 import { leasesCountRoute, leasesRoute, leasesTidyRoute } from './leases.ts';
 import { lockedUsersRoute, unlockRoute } from './locked-users.ts';
 import { loggerRoute, loggersRoute } from './loggers.ts';
@@ -108,20 +103,6 @@ const SERVING: Serving = {
   inSnapshots: /^(?:policy|policies\/(?:acl|password)|quotas\/[\w-]+)(?:\/\{[^/]+)?$/,
 };
 
-const leaseRoutes: readonly Route[] = [
-  leasesCountRoute,
-  leasesLookupPrefixRoute,
-  leasesLookupRoute,
-  ...renewRoutes,
-  leasesRevokeForceRoute,
-  leasesRevokePrefixRoute,
-  ...revokeRoutes,
-  leasesRoute,
-  leasesTidyRoute,
-  revokeForceRoute,
-  revokePrefixRoute,
-];
-
 export const systemRoutes: readonly Route[] = served(SERVING, [
   auditHashRoute,
   auditPathRoute,
@@ -168,7 +149,14 @@ export const systemRoutes: readonly Route[] = served(SERVING, [
   searchRoute,
   keyStatusRoute,
   leaderRoute,
-  ...leaseRoutes,
+  leasesCountRoute,
+  leasesLookupPrefixRoute,
+  leasesLookupRoute,
+  ...renewRoutes,
+  ...revokePrefixRoutes,
+  ...revokeRoutes,
+  leasesRoute,
+  leasesTidyRoute,
   closedRoute,
   closedItemRoute,
   closedMountOpenRoute,

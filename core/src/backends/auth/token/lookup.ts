@@ -13,7 +13,7 @@ import { chrootField, type Json, type Response } from '../../../model/logical/re
 import { policyNames } from '../../../model/policy/names.ts';
 import { tokenAfterFailover } from '../../../model/tokens/grace.ts';
 import { lookupByAccessor, lookupToken, lookupTokenById, tokenNow } from '../../../model/tokens/lookup.ts';
-import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { AfterFailover, TokenEntry } from '../../../model/tokens/token.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import { callerOf, depsOf } from './deps.ts';
 
@@ -30,7 +30,8 @@ async function lookup(call: Context<typeof tokenLookup>): Promise<Response> {
 
 /** Shows the caller as this request found it, also when the request spent its last use. */
 async function lookupSelf(call: Context): Promise<Response> {
-  const { token, tokenText } = callerOf(call);
+  const { token: stored, tokenText } = callerOf(call);
+  const token = await tokenAfterFailover(call.tx, stored, tokenNow(call, stored), depsOf(call));
   if (token.type === 'batch' || token.numUses === 0) return { data: await tokenJson(call, token, tokenText) };
   const now = await lookupTokenById(call.tx, depsOf(call), token.id);
   // Vault shows -1 for a token that waits for its revocation.
@@ -49,11 +50,10 @@ async function lookupAccessor(call: Context<typeof tokenLookupAccessor>): Promis
  * Formats a token for a lookup. Its TTL includes any grace period that it has after a failover. The parent is omitted, because
  * knowing it would allow privilege escalation.
  */
-async function tokenJson(call: Context, stored: TokenEntry, text: string): Promise<Json> {
-  const now = tokenNow(call, stored);
-  const { assumed: entry, graceEnd } = await tokenAfterFailover(call.tx, stored, now, depsOf(call));
+async function tokenJson(call: Context, entry: AfterFailover<TokenEntry>, text: string): Promise<Json> {
+  const now = tokenNow(call, entry);
   // Clients treat a ttl of 0 as a token that never expires.
-  const end = graceEnd ?? entry.expireTime;
+  const end = entry.graceEnd ?? entry.expireTime;
   const { explicitMaxTtlMs, periodMs } = entry.shown ?? entry;
   const lastRenewal = displayTime(entry, 'lastRenewalTime');
   return {

@@ -7,15 +7,14 @@
 import { displayTime } from '../../../base/as-migrated.ts';
 import { namespaceId, namespacePath, withNamespaceSuffix } from '../../../base/namespace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
-import { leaseAsAssumed } from '../../../model/leases/assumed-renewal.ts';
-import { graceEnd } from '../../../model/leases/grace.ts';
+import { leaseAfterFailover } from '../../../model/leases/grace.ts';
 import { type LeaseRow, mountUuidOf, type SecretLease } from '../../../model/leases/lease.ts';
 import { pendingEndOf } from '../../../model/leases/revoke-prefix.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { UNCONVERTED } from '../../../model/mounts/closed.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { lastDurationMs } from '../../../model/tokens/assumed-renewal.ts';
-import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { AfterFailover, TokenEntry } from '../../../model/tokens/token.ts';
 import type { ExportedMount, ExportedNamespace, ExportItem } from '../../contract/exporter.ts';
 import { asDuration, durationOf, fieldsOf, omitted } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
@@ -72,7 +71,7 @@ async function putLease(item: ExportItem, { mount, home }: Engine, lease: Secret
   const atMount = (path: string) => pathInNamespace(mount.entry) + path.slice(lease.mountPath.length);
   const unsuffixed = lease.id.slice(0, lease.id.length - withNamespaceSuffix('', lease.namespace).length);
   const id = withNamespaceSuffix(atMount(unsuffixed), home.namespace);
-  const assumed = holder === undefined ? lease : await leaseAsAssumed(item.tx, lease, item.now);
+  const assumed = holder === undefined ? lease : await leaseAfterFailover(item.tx, lease, item.now);
   item.put(`/${home.prefix}${LEASES}${id}`, {
     lease_id: id,
     client_token: (holder ?? tokens.standIn(home, lease.id)).text,
@@ -94,7 +93,7 @@ async function putLease(item: ExportItem, { mount, home }: Engine, lease: Secret
   item.put(folder + tokens.nameOf(holder.home, id), id);
 }
 
-function secretFieldsOf(lease: SecretLease): Json {
+function secretFieldsOf(lease: AfterFailover<SecretLease>): Json {
   const ended = 'the lease arrives expired, and the target begins its own attempts';
   return fieldsOf(lease, {
     ttlMs: (ms) => ({
@@ -104,7 +103,7 @@ function secretFieldsOf(lease: SecretLease): Json {
     renewable: 'renewable',
     internal: { omitted: 'its engine converts it' },
     ...omitted('the entry has it', 'kind', 'id', 'namespace', 'path', 'tokenId', 'issueTime'),
-    ...omitted('the entry has it', 'expireTime', 'lastRenewal', 'asMigrated'),
+    ...omitted('the entry has it', 'expireTime', 'lastRenewal', 'asMigrated', 'graceEnd'),
     tokenExpireTime: { omitted: 'the token that holds it in the target expires then' },
     renewingUntil: { omitted: 'no client was told of this end' },
     ...omitted('the target finds the mount by the path', 'mountPath', 'mountType', 'storage', 'left'),
@@ -130,7 +129,7 @@ async function lifeOf(
   if (lease.revoked || lease.irrevocable || token?.kind === 'dead') return ended;
   const pending = await pendingEndOf(item.tx, item, lease);
   if (pending !== undefined) return pending === 'released' ? pending : ended;
-  const expireTime = (await graceEnd(item.tx, lease, item.now)) ?? lease.expireTime;
+  const expireTime = (await leaseAfterFailover(item.tx, lease, item.now)).graceEnd ?? lease.expireTime;
   if (expireTime <= item.now) return ended;
   if (token?.kind === 'left-out') {
     item.report(

@@ -16,7 +16,7 @@ import { creatorEntityState } from '../../../model/logical/caller.ts';
 import { innerToken } from '../../../model/tokens/imported/long-token.ts';
 import { wrappedResponseKey } from '../../../model/tokens/keys.ts';
 import { lookupTokenById } from '../../../model/tokens/lookup.ts';
-import { isWrappingToken, type TokenEntry } from '../../../model/tokens/token.ts';
+import { type AfterFailover, isWrappingToken, type TokenEntry } from '../../../model/tokens/token.ts';
 import { isJwt, RANDOM_LENGTH, SERVICE_PREFIX, tokenIdOf } from '../../../model/tokens/token-text.ts';
 import { jwtTokenText } from '../../../model/wrapping/jwt.ts';
 import { getJson } from '../../../storage/barrier/json-entry.ts';
@@ -31,7 +31,7 @@ export type TargetToken = { readonly home: ExportedNamespace; readonly text: str
 /** A token that is exported (`returns`). `isGiven` means that the operator supplied its text, so it keeps working. */
 export type ExportedToken = TargetToken & {
   readonly kind: 'returns';
-  readonly entry: TokenEntry;
+  readonly entry: AfterFailover<TokenEntry>;
   readonly isGiven: boolean;
   /**
    * The state of the entity that created a supplied token which has no entity itself. The target ignores that entity, so the

@@ -4,14 +4,14 @@
  */
 import { relativeTo } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import type { TokenEntry } from '../../../model/tokens/token.ts';
+import type { AfterFailover, TokenEntry } from '../../../model/tokens/token.ts';
 import { durationOf, fieldsOf, omitted } from '../../contract/fields.ts';
 
 export const SERVICE_TYPE = 1;
 
 const OF_MOUNT = { omitted: 'the target finds the mount by the path' };
 
-export function entryFieldsOf(token: TokenEntry): Json {
+export function entryFieldsOf(token: AfterFailover<TokenEntry>): Json {
   const { explicitMaxTtlMs, periodMs } = token.shown ?? token;
   return fieldsOf(token, {
     type: () => ({ type: SERVICE_TYPE }),
@@ -37,6 +37,6 @@ export function entryFieldsOf(token: TokenEntry): Json {
     mountPath: OF_MOUNT,
     mountUuid: OF_MOUNT,
     ...omitted('its lease has it', 'expireTime', 'askedExplicitMaxTtlMs', 'renewable', 'lastRenewalTime'),
-    ...omitted('its lease has it', 'maxTtlMs', 'groupAliases', 'internal', 'asMigrated'),
+    ...omitted('its lease has it', 'maxTtlMs', 'groupAliases', 'internal', 'asMigrated', 'graceEnd'),
   });
 }

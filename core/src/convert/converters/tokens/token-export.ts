@@ -1,8 +1,7 @@
 /**
  * Exports a service token to Vault or OpenBao (the target), with its accessor, its link to its parent, and its lease. A token
  * whose text the operator has not supplied is exported under a random stand-in text, which no client holds. The text is the
- * secret string that a client presents, and `isGiven` means that the operator supplied it. `tokenAfterFailover`
- * accounts for renewals that a failover or restore may have lost.
+ * secret string that a client presents, and `isGiven` means that the operator supplied it.
  */
 import { isObject } from '@holdfast/api/values';
 import { getRole } from '../../../backends/auth/token/role.ts';
@@ -16,7 +15,6 @@ import type { Json } from '../../../model/logical/request.ts';
 import { publicType } from '../../../model/mounts/mount.ts';
 import { lastDurationMs } from '../../../model/tokens/assumed-renewal.ts';
 import { ROOT_TOKEN } from '../../../model/tokens/create.ts';
-import { tokenAfterFailover } from '../../../model/tokens/grace.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
 import { durationOf, goTimeOf } from '../../contract/fields.ts';
@@ -94,15 +92,14 @@ export async function putToken(
   if (entry.path === ROOT_TOKEN.path && entry.expireTime === undefined) return;
   const path = relativeTo(namespace, entry.path);
   const leaseId = tokenLeaseId(path, name, namespace);
-  const { assumed, graceEnd } = await tokenAfterFailover(item.tx, entry, item.now);
   item.put(`/${prefix}${LEASES}${leaseId}`, {
     lease_id: leaseId,
     client_token: text,
     path,
-    auth: { ...authOf(assumed), client_token: text, creation_path: path, orphan: !parent, ...auth },
+    auth: { ...authOf(entry), client_token: text, creation_path: path, orphan: !parent, ...auth },
     issue_time: displayTime(entry, 'creationTime'),
-    expire_time: graceEnd ? goTimeOf(graceEnd) : (displayTime(entry, 'expireTime') ?? ZERO_TIME),
-    last_renewal_time: displayTime(assumed, 'lastRenewalTime') ?? ZERO_TIME,
+    expire_time: entry.graceEnd ? goTimeOf(entry.graceEnd) : (displayTime(entry, 'expireTime') ?? ZERO_TIME),
+    last_renewal_time: displayTime(entry, 'lastRenewalTime') ?? ZERO_TIME,
     version: 1,
   });
 }
@@ -178,7 +175,7 @@ async function entityOf(
 }
 
 /** Sets the token's entity ID for the target, which follows only the merges that the entity lists. */
-function withEntity(item: ExportItem, token: TokenEntry, entity: Entity | undefined): TokenEntry {
+function withEntity(item: ExportItem, token: ExportedToken['entry'], entity: Entity | undefined) {
   const id =
     entity === undefined || entity.mergedEntityIds?.includes(token.entityId) ? token.entityId : entity.id;
   return { ...token, entityId: id && idInTarget(item, id) };

@@ -10,7 +10,7 @@ import { callerOf } from '../../../model/logical/caller.ts';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Feed, Request, Response } from '../../../model/logical/request.ts';
 import type { TokenDeps } from '../../../model/tokens/deps.ts';
-import { ancestors, isExpired, lookupToken, tokenNow } from '../../../model/tokens/lookup.ts';
+import { ancestors, isExpired, storedToken, tokenNow } from '../../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ArchiveFile } from '../../../storage/archive/archive.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -106,7 +106,7 @@ async function currentToken(
   deps: TokenDeps,
   { token, tokenText }: Caller,
 ): Promise<TokenEntry | undefined> {
-  if (token.numUses !== 1) return lookupToken(tx, deps, tokenText);
+  if (token.numUses !== 1) return storedToken(tx, deps, tokenText);
   // This request has spent its last use, so the token is no longer stored.
   const { alive } = await ancestors(tx, deps, token.parent);
   return alive && !isExpired(token, tokenNow(deps, token)) ? token : undefined;

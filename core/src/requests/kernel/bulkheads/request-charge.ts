@@ -8,7 +8,7 @@ import { jsonLength } from '../../../base/json-text.ts';
 import { withDeadline } from '../../../base/scope.ts';
 import { type Owner, ownerOf } from '../../../base/shares.ts';
 import type { Request } from '../../../model/logical/request.ts';
-import { lookupToken } from '../../../model/tokens/lookup.ts';
+import { storedToken } from '../../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../../model/tokens/token.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { type Core, tokenDeps } from '../core.ts';
@@ -27,7 +27,7 @@ const OPERATORS: Owner = ['operators'];
 /** Returns the owner of a token before its request is read, or undefined if this node cannot tell that it is valid at `address`. */
 export async function findOwner(core: Core, token: string, address: string): Promise<Owner | undefined> {
   const entry = await withDeadline(core.env.timers, LOOKUP_MS_MAX, 'the token lookup took too long', () =>
-    core.store.read((tx) => lookupToken(tx, tokenDeps(core), token)),
+    core.store.read((tx) => storedToken(tx, tokenDeps(core), token)),
   ).catch(() => undefined);
   if (entry === undefined || (entry.boundCidrs.length > 0 && !inRanges(address, entry.boundCidrs)))
     return undefined;

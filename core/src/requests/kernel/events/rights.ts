@@ -18,10 +18,10 @@ import { liveChain } from '../../../model/namespaces/registry.ts';
 import type { AccessRequest, Acl } from '../../../model/policy/acl.ts';
 import { emptyAcl } from '../../../model/policy/compile.ts';
 import { lastExpiry } from '../../../model/policy/load.ts';
-import { tokenGraceEnd } from '../../../model/tokens/grace.ts';
+import { tokenAfterFailover } from '../../../model/tokens/grace.ts';
 import { tokenKey } from '../../../model/tokens/keys.ts';
-import { isExpired, lookupToken, tokenNow } from '../../../model/tokens/lookup.ts';
-import type { TokenEntry } from '../../../model/tokens/token.ts';
+import { isExpired, storedToken, tokenNow } from '../../../model/tokens/lookup.ts';
+import type { AfterFailover, TokenEntry } from '../../../model/tokens/token.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -63,7 +63,7 @@ const GROUP_NAMESPACES_MAX = 16;
 export async function loadRights(tx: ReadTx, core: Core, interest: Interest): Promise<Rights> {
   const { request, question } = interest;
   const { namespace, remoteAddress } = request;
-  const token = await lookupToken(tx, tokenDeps(core), request.token ?? '');
+  const token = await storedToken(tx, tokenDeps(core), request.token ?? '');
   if (token === undefined || (token.boundCidrs.length > 0 && !inRanges(remoteAddress, token.boundCidrs)))
     throw new Refusal(403, 'permission denied: invalid token');
   await confirmNamespace(tx, request);
@@ -141,8 +141,10 @@ async function lifetimesOf(tx: ReadTx, core: Core, first: TokenEntry): Promise<r
   const chain: TokenEntry[] = [];
   for (let token: TokenEntry | undefined = first; token && chain.length <= TOKEN_DEPTH_MAX + 1;) {
     const now = tokenNow(core, token);
-    const graceEnd = isExpired(token, now) ? await tokenGraceEnd(tx, token, now, tokenDeps(core)) : undefined;
-    chain.push(graceEnd === undefined ? token : { ...token, expireTime: graceEnd });
+    const after: AfterFailover<TokenEntry> = isExpired(token, now)
+      ? await tokenAfterFailover(tx, token, now, tokenDeps(core))
+      : token;
+    chain.push({ ...token, expireTime: after.graceEnd ?? token.expireTime });
     token = token.parent === '' ? undefined : await getFrozenJson<TokenEntry>(tx, tokenKey(token.parent));
   }
   return chain.filter(({ expireTime }) => expireTime !== undefined);

@@ -34,7 +34,7 @@ import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { mountPrefix, mountRequestPath, publicType } from '../../../model/mounts/mount.ts';
 import { createToken } from '../../../model/tokens/create.ts';
 import { countCreation } from '../../../model/tokens/creation-metric.ts';
-import { lookupToken } from '../../../model/tokens/lookup.ts';
+import { storedToken } from '../../../model/tokens/lookup.ts';
 import { consumeUse } from '../../../model/tokens/use.ts';
 import { wrapResponse } from '../../../model/wrapping/wrap.ts';
 import { inNamespace } from '../../../storage/barrier/namespace-view.ts';
@@ -81,7 +81,7 @@ async function findCaller(pass: Pass): Promise<Caller | undefined> {
   const { clock, metrics } = pass.core.env;
   const begun = clock.monotonic();
   pass.checkBegun = begun;
-  const entry = await lookupToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
+  const entry = await storedToken(inNamespace(tx, undefined), tokenDeps(pass.core), token);
   const found = clock.monotonic();
   metrics.sample('vault.token.lookup', found - begun);
   if (entry === undefined) return chargeAnonymous(pass.request);
@@ -414,7 +414,7 @@ async function registerSecretLease(pass: Pass): Promise<void> {
  * authorized.
  */
 async function confirmHolder(pass: Pass, { token, tokenText }: Caller): Promise<void> {
-  if (await lookupToken(inNamespace(txOf(pass), undefined), tokenDeps(pass.core), tokenText)) return;
+  if (await storedToken(inNamespace(txOf(pass), undefined), tokenDeps(pass.core), tokenText)) return;
   if (token.numUses !== 1) throw invalidToken();
   throw badRequest(
     'Secret cannot be returned; token had one use left, so leased credentials were immediately revoked.',

@@ -19,7 +19,7 @@ import {
 import { type QuotaConfig, quotaKey, type RateLimit } from '../../../model/mounts/quotas.ts';
 import { backendOf, type FoundMount } from '../../../model/mounts/table.ts';
 import { liveChain } from '../../../model/namespaces/registry.ts';
-import { lookupToken } from '../../../model/tokens/lookup.ts';
+import { storedToken } from '../../../model/tokens/lookup.ts';
 import { inNamespace, storedKey } from '../../../storage/barrier/namespace-view.ts';
 import type { ReadTx, Store } from '../../../storage/barrier/store.ts';
 import { accessPath } from '../authorization/access-question.ts';
@@ -197,7 +197,7 @@ async function entityOf(
   { token }: Request,
 ): Promise<string> {
   if (token === undefined || !groupBy?.startsWith('entity')) return '';
-  const entry = await read((tx) => lookupToken(tx, tokenDeps(core), token));
+  const entry = await read((tx) => storedToken(tx, tokenDeps(core), token));
   return entry?.entityId ? `entity ${entry.namespace?.id ?? ''} ${entry.entityId}` : '';
 }
 

@@ -17,6 +17,9 @@ type Segment =
 
 type Pattern = { readonly route: Route; readonly segments: readonly Segment[] };
 
+/** The patterns of one backend, most specific first. `open` are those that begin with no literal segment. */
+type Patterns = { readonly byFirst: Map<string, Pattern[]>; readonly open: Pattern[] };
+
 function compile(route: Route): Pattern {
   const segments = route.endpoint.path.split('/').map((text): Segment => {
     if (text.startsWith('{') && text.endsWith('...}')) return { kind: 'rest', name: text.slice(1, -4) };
@@ -43,6 +46,14 @@ function bySpecificity(a: Pattern, b: Pattern): number {
   const added = longer.segments[Math.min(a.segments.length, b.segments.length)];
   const longerFirst = added?.kind !== 'rest';
   return longerFirst ? b.segments.length - a.segments.length : a.segments.length - b.segments.length;
+}
+
+function firstMatch(patterns: readonly Pattern[], parts: readonly string[]): Match | undefined {
+  for (const pattern of patterns) {
+    const parameters = matchPattern(pattern, parts);
+    if (parameters !== undefined) return { route: pattern.route, parameters };
+  }
+  return undefined;
 }
 
 function matchPattern(pattern: Pattern, parts: readonly string[]): Record<string, string> | undefined {
@@ -85,40 +96,23 @@ export interface Router {
 
 /** Throws AssertionError when two routes of one backend declare the same path. */
 export function createRouter(routes: readonly Route[]): Router {
-  const byBackend = new Map<
-    BackendName,
-    { readonly byFirst: Map<string, Pattern[]>; readonly open: Pattern[] }
-  >();
+  const byBackend = new Map<BackendName, Patterns>();
   const seen = new Set<string>();
   for (const pattern of routes.map(compile).sort(bySpecificity)) {
     const { backend, path } = pattern.route.endpoint;
     assert(!seen.has(`${backend}:${path}`), `declared twice: ${backend} ${path}`);
     seen.add(`${backend}:${path}`);
-    const table = byBackend.getOrInsertComputed(backend, () => ({
-      byFirst: new Map<string, Pattern[]>(),
-      open: [],
-    }));
+    const table = byBackend.getOrInsert(backend, { byFirst: new Map(), open: [] });
     const first = pattern.segments[0];
-    if (first?.kind === 'literal') {
-      table.byFirst.getOrInsert(first.text, []).push(pattern);
-    } else {
-      table.open.push(pattern);
-    }
+    if (first?.kind === 'literal') table.byFirst.getOrInsert(first.text, []).push(pattern);
+    else table.open.push(pattern);
   }
   return {
     find(backend, rest) {
       const table = byBackend.get(backend);
       if (table === undefined) return undefined;
       const parts = rest === '' ? [] : rest.split('/');
-      for (const pattern of table.byFirst.get(parts[0] ?? '') ?? []) {
-        const parameters = matchPattern(pattern, parts);
-        if (parameters !== undefined) return { route: pattern.route, parameters };
-      }
-      for (const pattern of table.open) {
-        const parameters = matchPattern(pattern, parts);
-        if (parameters !== undefined) return { route: pattern.route, parameters };
-      }
-      return undefined;
+      return firstMatch(table.byFirst.get(parts[0] ?? '') ?? [], parts) ?? firstMatch(table.open, parts);
     },
   };
 }

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { tokenRoutes } from '../../../backends/auth/token/routes.ts';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { accountServer, accountsBackend } from '../../../backends/engines/testing/accounts.ts';
-import { getLease, putSecretLease } from '../../../model/leases/lease.ts';
+import { putSecretLease } from '../../../model/leases/lease.ts';
+import { storedLease } from '../../../model/leases/lookup.ts';
 import { registerLease } from '../../../model/leases/register.ts';
 import { expireDue } from '../../../model/leases/testing/expire.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
@@ -220,10 +221,9 @@ test('irrevocable leases are shown with their mounts and errors, and counted by 
   await node.ask('update', 'sys/mounts/database', { type: 'kv' });
   const { data: mount } = await node.ask('read', 'sys/mounts/database');
   const ids = [await node.secret(), await node.secret(), await node.secret()].sort();
-  const deps = tokenDeps(node.core);
   await node.core.store.transact(async (tx) => {
     for (const [i, id] of ids.entries()) {
-      const lease = await getLease(tx, deps, id);
+      const lease = await storedLease(tx, id);
       assert.ok(lease?.kind === 'secret');
       const storage = i === 2 ? 'shared/logical/gone/' : lease.storage;
       putSecretLease(tx, { ...lease, storage, irrevocable: true, revokeError: `away ${i}` }, lease);

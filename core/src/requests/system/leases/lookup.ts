@@ -9,29 +9,36 @@ import { relativeTo } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { rfc3339, secondsLeft } from '../../../base/time.ts';
-import { leaseAfterFailover } from '../../../model/leases/grace.ts';
-import { getLease, isRetained, type Lease, renewalRefusal } from '../../../model/leases/lease.ts';
+import { isRetained, type Lease, renewalRefusal } from '../../../model/leases/lease.ts';
 import { listLeases } from '../../../model/leases/list.ts';
+import { getLease } from '../../../model/leases/lookup.ts';
 import { storedLeaseId } from '../../../model/leases/resolve-id.ts';
 import { listResponse } from '../../../model/logical/page.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
 
-async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
-  const id = context.fields.lease_id ?? '';
+/** A request that names a lease in its body or its path. */
+export type LeaseCall = Pick<SystemContext, 'tx'> & {
+  readonly fields: { readonly lease_id: string | undefined; readonly url_lease_id?: string };
+};
+
+export function leaseIdOf({ tx, fields }: LeaseCall): Promise<string> {
+  const id = fields.lease_id || fields.url_lease_id || '';
   if (id === '') throw badRequest('lease_id must be specified');
-  const deps = tokenDeps(context.core);
-  const stored = await getLease(context.tx, deps, await storedLeaseId(context.tx, id));
-  if (stored === undefined) throw badRequest('invalid lease');
+  return storedLeaseId(tx, id);
+}
+
+async function show(context: SystemContext<typeof sysLeasesLookup>): Promise<Response> {
+  const lease = await getLease(context.tx, tokenDeps(context.core), await leaseIdOf(context));
+  if (lease === undefined) throw badRequest('invalid lease');
   const now = context.env.clock.now();
-  const { assumed: lease, graceEnd: end } = await leaseAfterFailover(context.tx, stored, now, deps);
-  const grace = end === lease.expireTime ? undefined : end;
+  const grace = lease.graceEnd === lease.expireTime ? undefined : lease.graceEnd;
   const error = lease.kind === 'secret' ? lease.revokeError : undefined;
   return {
     data: {
-      id,
+      id: context.fields.lease_id,
       ...shownTimes(lease),
-      renewable: renewalRefusal(lease, now, grace) === undefined && !(await isRetained(context.tx, lease)),
+      renewable: renewalRefusal(lease, now) === undefined && !(await isRetained(context.tx, lease)),
       ttl: secondsLeft(lease.expireTime - now),
       path: relativeTo(context.tx.namespace, lease.path),
       ...(grace !== undefined && { grace_until: rfc3339(grace) }),

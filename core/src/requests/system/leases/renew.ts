@@ -10,7 +10,8 @@ import { DURATION_MS_MAX } from '../../../base/limits.ts';
 import { relativeTo } from '../../../base/namespace.ts';
 import { badRequest, Refusal } from '../../../base/refusal.ts';
 import { secondsLeft } from '../../../base/time.ts';
-import { getLease, isRetained, mountOfLease, putSecretLease } from '../../../model/leases/lease.ts';
+import { isRetained, mountOfLease, putSecretLease } from '../../../model/leases/lease.ts';
+import { storedLease } from '../../../model/leases/lookup.ts';
 import {
   intendRenewal,
   type RenewedLease,
@@ -18,25 +19,18 @@ import {
   renewLease,
   type SecretRenewal,
 } from '../../../model/leases/renew.ts';
-import { storedLeaseId } from '../../../model/leases/resolve-id.ts';
 import type { LeaseExtension } from '../../../model/logical/backend.ts';
-import type { Route } from '../../../model/logical/context.ts';
-import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { engineNamed } from '../../../model/mounts/catalog.ts';
 import { CLOSED_LEASE, UNCONVERTED } from '../../../model/mounts/closed.ts';
 import { markUnassumable } from '../../../model/tokens/assumed-renewal.ts';
 import { externalRunnerForLease } from '../../kernel/bulkheads/lease-runner.ts';
-import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
+import { type SystemContext, systemRoutes, tokenDeps, withSystemExternalCall } from '../../kernel/core.ts';
 import { effectiveTtls } from '../../kernel/matrix/pass.ts';
+import { type LeaseCall, leaseIdOf } from './lookup.ts';
 
-type RenewFields = {
-  readonly lease_id: string | undefined;
-  readonly url_lease_id?: string;
-  readonly increment: number;
-};
-
-type Call = SystemContext & { readonly fields: RenewFields };
+type Call = SystemContext & LeaseCall & { readonly fields: { readonly increment: number } };
 
 /**
  * The renewal that the engine was notified of, or the extension that it decided itself. Neither is set if the engine has no
@@ -46,24 +40,18 @@ type Outcome = { readonly told?: RenewedLease; readonly extension?: LeaseExtensi
 
 const KEPT_STATUSES: readonly number[] = [400, 412, 429, 503];
 
-function idOf({ tx, fields }: Call): Promise<string> {
-  const id = fields.lease_id || fields.url_lease_id || '';
-  if (id === '') throw badRequest('lease_id must be specified');
-  return storedLeaseId(tx, id);
-}
-
 async function renewalOf(call: Call): Promise<SecretRenewal> {
   const { tx, core, fields } = call;
-  const lease = await getLease(tx, tokenDeps(core), await idOf(call));
-  const mount = (lease?.kind === 'secret' && (await mountOfLease(tx, lease))) || call.mount;
+  const lease = await storedLease(tx, await leaseIdOf(call));
+  const mount = (lease && (await mountOfLease(tx, lease))) || call.mount;
   if (await isRetained(tx, lease))
     throw badRequest('lease is not renewable: its mount or namespace is absent from this cluster');
-  if (lease?.kind === 'secret' && (lease.mountType === UNCONVERTED || mount.closed))
+  if (lease && (lease.mountType === UNCONVERTED || mount.closed))
     throw badRequest(`lease is not renewable: ${CLOSED_LEASE}`);
   const ttls = effectiveTtls(core, mount);
   const times = engineNamed(core.backends, mount.type)?.secrets?.times;
   return {
-    ...(lease?.kind === 'secret' && (await times?.(lease.internal, await core.mounts.at(lease).view(tx)))),
+    ...(lease && (await times?.(lease.internal, await core.mounts.at(lease).view(tx)))),
     incrementMs: Math.min(Math.max(0, fields.increment), DURATION_MS_MAX),
     limits: { defaultTtlMs: ttls.defaultLeaseTtlMs, maxTtlMs: ttls.maxLeaseTtlMs },
   };
@@ -73,7 +61,7 @@ async function renewalOf(call: Call): Promise<SecretRenewal> {
 async function prepare(call: Call) {
   const { core } = call;
   const renewal = await renewalOf(call);
-  const renewed = await renewedLease(call.tx, tokenDeps(core), await idOf(call), renewal);
+  const renewed = await renewedLease(call.tx, tokenDeps(core), await leaseIdOf(call), renewal);
   return { core, renewed, incrementMs: renewal.incrementMs };
 }
 
@@ -84,7 +72,7 @@ async function callEngine(
   const { lease } = renewed;
   const { renew, extend } = engineNamed(core.backends, lease.mountType)?.secrets ?? {};
   if (renew === undefined && extend === undefined) return {};
-  await writeAll((tx) => intendRenewal(tx, tokenDeps(core), lease));
+  await writeAll((tx) => intendRenewal(tx, lease));
   const notifyEngine = async (external: ExternalContext): Promise<Outcome> => {
     if (extend !== undefined) return { extension: await extend(lease, incrementMs, external) };
     await renew?.(lease.internal, lease.expireTime, external);
@@ -107,7 +95,7 @@ function notRenewed(error: unknown): never {
 
 async function handle(call: Call, { told: notifiedRenewal, extension }: Outcome): Promise<Response> {
   const { tx, core } = call;
-  const id = await idOf(call);
+  const id = await leaseIdOf(call);
   const renewal = { ...(await renewalOf(call)), ...extension };
   const { lease, ttlMs, warnings } = await renewLease(tx, tokenDeps(core), id, renewal, notifiedRenewal);
   const { maxTtlMs, renewable, internal } = extension ?? lease;
@@ -125,15 +113,6 @@ async function handle(call: Call, { told: notifiedRenewal, extension }: Outcome)
   };
 }
 
-const update = withExternalCall({
-  prepare: (context) => prepare(context as Call),
-  call: callEngine,
-  handle: (context, outcome: Outcome) => handle(context as Call, outcome),
+export const renewRoutes = systemRoutes([sysLeasesRenew, sysLeasesRenewId, sysRenew, sysRenewId], {
+  update: withSystemExternalCall({ prepare, call: callEngine, handle }),
 });
-
-export const renewRoutes: readonly Route[] = [
-  systemRoute(sysLeasesRenew, { update }),
-  systemRoute(sysLeasesRenewId, { update }),
-  systemRoute(sysRenew, { update }),
-  systemRoute(sysRenewId, { update }),
-];

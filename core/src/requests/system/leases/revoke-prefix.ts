@@ -14,12 +14,12 @@ import { loggedCause, noteRevokeError, revokeLease } from '../../../model/leases
 import { revokePrefix } from '../../../model/leases/revoke-prefix.ts';
 import { REMOVED_BY_FORCE } from '../../../model/leases/secret-revoker.ts';
 import { endedLease, nothingEndedWarning } from '../../../model/logical/ended.ts';
-import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
+import { type SystemContext, systemRoutes, tokenDeps, withSystemExternalCall } from '../../kernel/core.ts';
 import { AWAITED_SECRETS_MAX, awaitedAmong, revokeAwaited } from './awaited.ts';
 import { revocationRefusal } from './revoke.ts';
 
@@ -101,26 +101,19 @@ async function handle(
  * Builds the handler that revokes all leases below a prefix. With `force`, a lease is removed even if its engine fails to revoke
  * it.
  */
-export function revokeBelow({ force }: { readonly force: boolean }) {
-  // The kernel passes a SystemContext to every sys route.
-  return withExternalCall({
-    async tryLocal(context) {
-      const { secrets, prefix } = await prepare(context as Call, force);
-      return secrets.length > 0 ? undefined : handle(context as Call, prefix, force, false);
+function revokeBelow({ force }: { readonly force: boolean }) {
+  return withSystemExternalCall({
+    async tryLocal(call: Call) {
+      const { secrets, prefix } = await prepare(call, force);
+      return secrets.length > 0 ? undefined : handle(call, prefix, force, false);
     },
-    prepare: (context) => prepare(context as Call, force),
+    prepare: (call: Call) => prepare(call, force),
     call: callEngines,
-    handle: (context, prefix: string) => handle(context as Call, prefix, force, true),
+    handle: (call, prefix: string) => handle(call, prefix, force, true),
   });
 }
 
-/** Leases are deleted even if their engines fail to revoke them. */
-const force = revokeBelow({ force: true });
-
-export const leasesRevokeForceRoute = systemRoute(sysLeasesRevokeForce, { update: force });
-export const revokeForceRoute = systemRoute(sysRevokeForce, { update: force });
-
-const update = revokeBelow({ force: false });
-
-export const leasesRevokePrefixRoute = systemRoute(sysLeasesRevokePrefix, { update });
-export const revokePrefixRoute = systemRoute(sysRevokePrefix, { update });
+export const revokePrefixRoutes = [
+  ...systemRoutes([sysLeasesRevokeForce, sysRevokeForce], { update: revokeBelow({ force: true }) }),
+  ...systemRoutes([sysLeasesRevokePrefix, sysRevokePrefix], { update: revokeBelow({ force: false }) }),
+];

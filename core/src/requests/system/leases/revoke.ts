@@ -9,9 +9,10 @@ import {
 import { namespacePath, relativeTo } from '../../../base/namespace.ts';
 import { badRequest, type Refusal } from '../../../base/refusal.ts';
 import { stopwatch } from '../../../base/stopwatch.ts';
-import { getLease, type SecretLease } from '../../../model/leases/lease.ts';
+import type { SecretLease } from '../../../model/leases/lease.ts';
+import { storedLease } from '../../../model/leases/lookup.ts';
 import { ownsAnyBelow } from '../../../model/leases/owned.ts';
-import { storedLeaseId, storedLeasePrefix } from '../../../model/leases/resolve-id.ts';
+import { storedLeasePrefix } from '../../../model/leases/resolve-id.ts';
 import {
   claimRevocation,
   dropLease,
@@ -19,35 +20,22 @@ import {
   revokeErrorOf,
   revokeLease,
 } from '../../../model/leases/revoke.ts';
-import type { Route } from '../../../model/logical/context.ts';
 import { endedLease, nothingEndedWarning } from '../../../model/logical/ended.ts';
-import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { namespaceOwner } from '../../../model/tokens/owner.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { EXTERNAL_CALL_MS_MAX } from '../../kernel/bulkheads/external-runner.ts';
 import { revokeSecret } from '../../kernel/bulkheads/lease-runner.ts';
-import { type SystemContext, systemRoute, tokenDeps } from '../../kernel/core.ts';
+import { type SystemContext, systemRoutes, tokenDeps, withSystemExternalCall } from '../../kernel/core.ts';
+import { type LeaseCall, leaseIdOf } from './lookup.ts';
 
-type RevokeFields = {
-  readonly lease_id: string | undefined;
-  readonly url_lease_id?: string;
-  readonly sync: boolean;
-};
-
-type Call = SystemContext & { readonly fields: RevokeFields };
-
-function idOf({ tx, fields }: Call): Promise<string> {
-  const id = fields.lease_id || fields.url_lease_id || '';
-  if (id === '') throw badRequest('lease_id must be specified');
-  return storedLeaseId(tx, id);
-}
+type Call = SystemContext & LeaseCall & { readonly fields: { readonly sync: boolean } };
 
 /** Returns the secret to revoke synchronously, if the request asks for that and the lease has one. */
 async function prepare(call: Call) {
-  const lease = await getLease(call.tx, tokenDeps(call.core), await idOf(call));
-  const waits = call.fields.sync && lease?.kind === 'secret' && !lease.unconfirmed;
-  return { core: call.core, secret: waits ? lease : undefined };
+  const lease = await storedLease(call.tx, await leaseIdOf(call));
+  return { core: call.core, secret: call.fields.sync && !lease?.unconfirmed ? lease : undefined };
 }
 
 async function callEngine(
@@ -81,7 +69,7 @@ export function revocationRefusal(failure: unknown): Refusal {
 /** 204 when it is done, 202 when the expiry job does it next. As in Vault, an unknown lease is no error. */
 async function handle(call: Call, revoked: SecretLease | undefined): Promise<Response> {
   const { tx, core, fields } = call;
-  const id = await idOf(call);
+  const id = await leaseIdOf(call);
   if (revoked !== undefined) {
     await dropLease(tx, id);
     return NO_CONTENT;
@@ -100,15 +88,6 @@ async function refusePrefix(tx: ReadTx, id: string): Promise<void> {
     throw badRequest('nothing was revoked: this is a prefix of lease IDs; use sys/leases/revoke-prefix');
 }
 
-const update = withExternalCall({
-  prepare: (context) => prepare(context as Call),
-  call: callEngine,
-  handle: (context, revoked: SecretLease | undefined) => handle(context as Call, revoked),
+export const revokeRoutes = systemRoutes([sysLeasesRevoke, sysLeasesRevokeId, sysRevoke, sysRevokeId], {
+  update: withSystemExternalCall({ prepare, call: callEngine, handle }),
 });
-
-export const revokeRoutes: readonly Route[] = [
-  systemRoute(sysLeasesRevoke, { update }),
-  systemRoute(sysLeasesRevokeId, { update }),
-  systemRoute(sysRevoke, { update }),
-  systemRoute(sysRevokeId, { update }),
-];
