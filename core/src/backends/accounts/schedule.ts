@@ -74,6 +74,11 @@ export async function nextRotation(
   return nextDate(at, cron, Math.max(past(last), past(since), windowMs === 0 ? 0 : now - windowMs));
 }
 
+/** Returns a schedule as a read of a configuration shows it. */
+export function scheduleFields({ periodMs, cron, windowMs }: Schedule): ScheduleFields {
+  return { rotation_period: seconds(periodMs), rotation_schedule: cron, rotation_window: seconds(windowMs) };
+}
+
 export function seconds(ms: number): number {
   return Math.floor(ms / 1000);
 }

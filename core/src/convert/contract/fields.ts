@@ -5,7 +5,15 @@
  * stored field without one may be a restriction, so it fails the item.
  */
 import { ZERO_TIME } from '../../base/time.ts';
-import { eachRow, type FieldTable, isRow, type Row, type Values } from '../../model/logical/field-table.ts';
+import {
+  eachRow,
+  eachVaultRow,
+  type FieldTable,
+  isRow,
+  type Row,
+  type Values,
+  vaultName,
+} from '../../model/logical/field-table.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { Unconvertible } from '../source/storage.ts';
 import type { Stored } from '../source/stored.ts';
@@ -79,11 +87,10 @@ export function requestOf(table: FieldTable, stored: Stored): Json {
 
 /** Returns the decisions for the rows that have a `vault` name. The other rows, and nested tables, still need theirs. */
 export function decisionsOf<T extends FieldTable>(table: T): Record<Named<T>, Decision<unknown>> {
-  const decisions = Object.entries(table).flatMap(([key, row]) => {
-    if (!isRow(row) || row.vault === undefined) return [];
-    const name = vaultName(row.api ?? key, row);
-    return [[key, row.type === 'duration' ? asDuration(name) : name]];
-  });
+  const decisions = eachVaultRow(table).map(([key, name, row]) => [
+    key,
+    row.type === 'duration' ? asDuration(name) : name,
+  ]);
   return Object.fromEntries(decisions);
 }
 
@@ -148,10 +155,6 @@ export function durationOf(ms = 0): number {
 /** Go's zero time for undefined. */
 export function goTimeOf(ms: number | undefined): string {
   return ms === undefined ? ZERO_TIME : new Date(ms).toISOString();
-}
-
-function vaultName(api: string, { vault }: Row): string {
-  return typeof vault === 'string' ? vault : api;
 }
 
 function isSet(value: unknown): boolean {

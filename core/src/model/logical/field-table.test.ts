@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { computed, defaultsOf, rowsOf, shownFields, withGiven } from './field-table.ts';
+import { computed, defaultsOf, givenFields, rowsOf, shownFields, withGiven } from './field-table.ts';
 
 const field = rowsOf({
   ttl: { type: 'duration', default: '1h', description: '' },
@@ -30,6 +30,16 @@ test('a write changes only the given fields, and never a computed one', () => {
   const fields = { ttl: 3_600_000, names: ['b', 'a'], strict: false, id: 'other' };
   const after = withGiven(TABLE, before, { fields, given: new Set(['names', 'strict', 'id']) });
   assert.deepEqual(after, { ...before, rules: { names: ['a', 'b'], isStrict: false } });
+});
+
+test('a write gives the default to a field that the stored entry lacks', () => {
+  const { ttlMs } = withGiven(TABLE, { password: 'p' }, { fields: {} });
+  assert.equal(ttlMs, 3_600_000);
+});
+
+test('the given fields exclude those that only have a default', () => {
+  const request = { fields: { ttl: 3_600_000, password: 'p' }, given: new Set(['password']) };
+  assert.deepEqual(givenFields({ ttlMs: TABLE.ttlMs, password: TABLE.password }, request), { password: 'p' });
 });
 
 test('a read shows API names and seconds, and no sensitive or computed field', () => {

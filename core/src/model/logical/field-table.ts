@@ -42,7 +42,7 @@ type Optional = { readonly optional: true };
 /** The fields of an entry, without the computed ones. */
 export type Values<T> = {
   readonly [K in keyof T as T[K] extends Optional | Computed<unknown> ? never : K]: Value<T[K]>;
-} & { readonly [K in keyof T as T[K] extends Optional ? K : never]?: Value<T[K]> };
+} & { readonly [K in keyof T as T[K] extends Optional ? K : never]?: Value<T[K]> | undefined };
 
 export type Entry<T> = Values<T> & {
   readonly [K in keyof T as T[K] extends Computed<unknown> ? K : never]: T[K] extends Computed<infer V>
@@ -77,6 +77,11 @@ export function computed<V>(): Computed<V> {
   return { type: 'any', isComputed: true };
 }
 
+/** As `show`: a read omits the field, or its handler shows it in its own way. */
+export function hidden(): undefined {
+  return undefined;
+}
+
 export function isRow(row: Row | FieldTable): row is Row {
   return typeof row.type === 'string';
 }
@@ -90,18 +95,39 @@ export function* eachRow(table: FieldTable, entry: Json = {}): Generator<readonl
   }
 }
 
-export function defaultsOf<T extends FieldTable>(table: T): Values<T> {
-  return withGiven(table, undefined, { fields: {} });
+/** Yields the stored name, the name in Vault's storage and the row of each field that has a `vault` name. */
+export function* eachVaultRow(table: FieldTable): Generator<readonly [string, string, Row]> {
+  for (const [name, row] of Object.entries(table))
+    if (isRow(row) && row.vault !== undefined) yield [name, vaultName(row.api ?? name, row), row];
+}
+
+export function vaultName(api: string, { vault }: Row): string {
+  return typeof vault === 'string' ? vault : api;
+}
+
+/** Returns the table's fields of `known`, and the defaults of those that it lacks. */
+export function defaultsOf<T extends FieldTable>(table: T, known?: NoInfer<Partial<Values<T>>>): Values<T> {
+  return withGiven(table, known, { fields: {} });
 }
 
 /** Returns `before`, or else the defaults, with the values that the request gave. */
 export function withGiven<T extends FieldTable>(
   table: T,
-  before: NoInfer<Values<T>> | undefined,
+  before: NoInfer<Partial<Values<T>>> | undefined,
   request: Requested,
 ): Values<T> {
   // Each value has the type of its row: requests are validated against the same declaration.
   return changed(table, before as Json | undefined, request) as Values<T>;
+}
+
+/** Returns only the values that the request gave. */
+export function givenFields<T extends Readonly<Record<string, Row>>>(
+  table: T,
+  request: Required<Requested>,
+): Partial<Values<T>> {
+  const rows = Object.entries(table).filter(([name, row]) => request.given.has(row.api ?? name));
+  // As in `withGiven`.
+  return changed(Object.fromEntries(rows), undefined, request) as Partial<Values<T>>;
 }
 
 /** Returns the entry as a read shows it: under its API names, with durations in seconds, and without sensitive fields. */
@@ -131,7 +157,7 @@ function changed(table: FieldTable, before: Json | undefined, request: Requested
     }
     const api = row.api ?? name;
     const given = row.isComputed || request.given?.has(api) === false ? undefined : request.fields[api];
-    const kept = before === undefined || (row.optional && !(name in before)) ? defaultOf(row) : before[name];
+    const kept = before?.[name] === undefined ? defaultOf(row) : before[name];
     if (given !== undefined) after[name] = row.parse ? row.parse(given as never) : given;
     else if (kept !== undefined || !row.optional) after[name] = kept;
   }

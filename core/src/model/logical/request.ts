@@ -112,12 +112,12 @@ export type Grant = {
   readonly type: 'service' | 'batch' | 'default-service' | 'default-batch' | 'default';
   readonly boundCidrs: readonly string[];
   /** The kernel narrows `boundCidrs` to the address of the login. */
-  readonly isIpBound?: boolean;
+  readonly isIpBound?: boolean | undefined;
   readonly noDefaultPolicy: boolean;
   /** Who logged in, for identity. If undefined, no entity is created. */
   readonly alias: { readonly name: string; readonly metadata?: Readonly<Record<string, string>> } | undefined;
   /** Custom metadata for `alias`, when this login creates it. Afterwards that belongs to operators. */
-  readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
+  readonly aliasCustomMetadata?: Readonly<Record<string, string>> | undefined;
   /**
    * The groups of `alias`, as its auth method names them: the entity joins the external groups with such an alias, and leaves the
    * others of the same mount. If absent, it is in none.

@@ -7,6 +7,7 @@
  * (docs/decisions/0095-local-mounts-and-tenants.md).
  */
 
+import { sysQuotasConfig } from '@holdfast/api/endpoints/sys-quotas';
 import {
   builtinUuidPrefix,
   isWithin,
@@ -18,6 +19,7 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace, logicalKey } from '../../storage/barrier/namespace-view.ts';
 import { isInSet, isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
+import { type Entry, rowsOf, SAME } from '../logical/field-table.ts';
 import { descend, IDS } from '../namespaces/registry.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { MOUNT_TABLES, partMountBy } from './part-search.ts';
@@ -65,14 +67,22 @@ export type LeaseQuota = Quota & { readonly maxLeases: number };
 export type Quotas = { readonly 'rate-limit': RateLimit; readonly 'lease-count': LeaseQuota };
 export type QuotaType = keyof Quotas;
 
-export type QuotaConfig = {
+const field = rowsOf(sysQuotasConfig.fields);
+
+export const CONFIG_FIELDS = {
   /** Exempt paths, applied in each namespace. */
-  readonly exemptPaths: readonly string[];
+  exemptPaths: field('rate_limit_exempt_paths', { vault: SAME, parse: prefixesOf }),
   /** Exempt paths, relative to the root namespace. Absent while it is empty. A version that ignores it only counts more requests. */
-  readonly absoluteExemptPaths?: readonly string[];
-  readonly isAudited: boolean;
-  readonly hasHeaders: boolean;
+  absoluteExemptPaths: field('absolute_rate_limit_exempt_paths', {
+    vault: SAME,
+    optional: true,
+    parse: (paths) => (prefixesOf(paths).length > 0 ? prefixesOf(paths) : undefined),
+  }),
+  isAudited: field('enable_rate_limit_audit_logging', { vault: SAME }),
+  hasHeaders: field('enable_rate_limit_response_headers', { vault: SAME }),
 };
+
+export type QuotaConfig = Entry<typeof CONFIG_FIELDS>;
 
 export const QUOTA_TYPES: readonly QuotaType[] = ['rate-limit', 'lease-count'];
 
@@ -247,4 +257,8 @@ async function storedQuotas<T extends QuotaType>(
     if (quota !== undefined) quotas.push(quota);
   }
   return quotas;
+}
+
+function prefixesOf(paths: readonly string[]): readonly string[] {
+  return paths.map((path) => path.trim().replace(/^\/|\*$/g, '')).filter((path) => path !== '');
 }

@@ -12,7 +12,7 @@ import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
 import { awsAddressChange } from '../../accounts/aws-address-change.ts';
 import { changedKeys, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
 import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
-import { changedSchedule, seconds } from '../../accounts/schedule.ts';
+import { changedSchedule, scheduleFields } from '../../accounts/schedule.ts';
 import { findAccount, SETTINGS, SETTINGS_FIELDS, type Settings, UNCONFIGURED } from './account.ts';
 import { checkSize } from './entry.ts';
 import { checkTemplate, templateOf } from './names.ts';
@@ -92,10 +92,8 @@ async function read({ view }: Call): Promise<Response> {
       identity_token_audience: '',
       identity_token_ttl: 0,
       role_arn: '',
-      rotation_period: seconds(settings.schedule.periodMs),
+      ...scheduleFields(settings.schedule),
       rotation_policy: '',
-      rotation_schedule: settings.schedule.cron,
-      rotation_window: seconds(settings.schedule.windowMs),
       sts_fallback_endpoints: settings.stsFallbacks.map(({ endpoint }) => endpoint),
       sts_fallback_regions: settings.stsFallbacks.map(({ region }) => region),
       username_template: templateOf(settings),

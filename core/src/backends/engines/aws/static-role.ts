@@ -1,24 +1,30 @@
 /** The stored form of a static role: an existing IAM user whose access key the engine rotates. The key has an entry of its own. */
 
+import { awsStaticRole } from '@holdfast/api/endpoints/aws';
 import type { Migrated } from '../../../base/as-migrated.ts';
 import type { AwsKeys } from '../../../base/aws.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 
-/** An IAM user, and the IAM role through which the engine manages it. The strings are empty if there is no such role. */
-export type ManagedUser = {
-  readonly username: string;
-  readonly assumeRoleArn: string;
-  readonly sessionName: string;
-  readonly externalId: string;
+const field = rowsOf(awsStaticRole.fields);
+
+export const STATIC_ROLE_FIELDS = {
+  username: field('username', { vault: SAME }),
+  periodMs: field('rotation_period', { vault: SAME }),
+  assumeRoleArn: field('assume_role_arn', { vault: SAME }),
+  sessionName: field('assume_role_session_name', { vault: SAME }),
+  externalId: field('external_id', { vault: SAME }),
 };
 
-export type StaticRole = ManagedUser & {
+/** An IAM user, and the IAM role through which the engine manages it. The strings are empty if there is no such role. */
+export type ManagedUser = Omit<Entry<typeof STATIC_ROLE_FIELDS>, 'periodMs'>;
+
+export type StaticRole = Entry<typeof STATIC_ROLE_FIELDS> & {
   /** Distinguishes the user from a later one with the same name. */
   readonly userId: string;
-  readonly periodMs: number;
   /** The keys that the user had when the role was created. */
   readonly priorKeyIds: readonly string[];
 };

@@ -6,6 +6,7 @@ import { AwsFailure } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { type Entry, shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -20,10 +21,10 @@ import { checkName, checkSize } from './entry.ts';
 import {
   getStaticKey,
   getStaticRole,
-  type ManagedUser,
   refuseSharedUser,
   retireRole,
   STATIC_KEYS,
+  STATIC_ROLE_FIELDS,
   STATIC_ROLES,
   type StaticKey,
   type StaticRole,
@@ -38,29 +39,19 @@ const PERIOD_MS_MIN = 60_000;
 const UNFINISHED_MS = 35_000;
 
 /** Applies a request's fields to a role. Throws Refusal 400 for invalid values. */
-function updatedRole(
-  fields: Fields,
-  old: StaticRole | undefined,
-): ManagedUser & { readonly periodMs: number } {
-  const role = {
-    username: fields.username ?? old?.username ?? '',
-    periodMs: fields.rotation_period ?? old?.periodMs,
-    assumeRoleArn: fields.assume_role_arn ?? old?.assumeRoleArn ?? '',
-    sessionName: fields.assume_role_session_name ?? old?.sessionName ?? '',
-    externalId: fields.external_id ?? old?.externalId ?? '',
-  };
-  const { periodMs } = role;
+function updatedRole(fields: Fields, old: StaticRole | undefined): Entry<typeof STATIC_ROLE_FIELDS> {
+  const role = withGiven(STATIC_ROLE_FIELDS, old, { fields });
   checkName({}, fields.name, old);
   checkSize(fields);
   if (role.username === '') throw badRequest('missing "username" parameter');
-  if (periodMs === undefined) throw badRequest('missing "rotation_period" parameter');
-  if (periodMs < PERIOD_MS_MIN)
+  if ((old ?? fields.rotation_period) === undefined) throw badRequest('missing "rotation_period" parameter');
+  if (role.periodMs < PERIOD_MS_MIN)
     throw badRequest('role rotation period out of range: must be greater than 60.00 seconds');
   if ((role.assumeRoleArn === '') !== (role.sessionName === ''))
     throw badRequest('assume_role_arn and assume_role_session_name must be set together');
   if (role.externalId !== '' && role.assumeRoleArn === '')
     throw badRequest('external_id needs an assume_role_arn');
-  return { ...role, periodMs };
+  return role;
 }
 
 async function write(fields: Fields, external: ExternalContext): Promise<StaticRole> {
@@ -146,17 +137,7 @@ async function remove(name: string, external: ExternalContext): Promise<readonly
 }
 
 function shown(name: string, role: StaticRole): Response {
-  return {
-    data: {
-      assume_role_arn: role.assumeRoleArn,
-      assume_role_session_name: role.sessionName,
-      external_id: role.externalId,
-      id: role.userId,
-      name,
-      rotation_period: seconds(role.periodMs),
-      username: role.username,
-    },
-  };
+  return { data: { ...shownFields(STATIC_ROLE_FIELDS, role, seconds), id: role.userId, name } };
 }
 
 async function readCreds({ view, fields: { name } }: Context<typeof awsStaticCreds>): Promise<Response> {

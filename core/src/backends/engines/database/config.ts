@@ -19,6 +19,7 @@ import { badRequest, notFound, Refusal } from '../../../base/refusal.ts';
 import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import {
   admitAddress,
   announceAddress,
@@ -39,11 +40,12 @@ import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
 import { getPassword, putPassword } from '../../accounts/password.ts';
-import { changedSchedule, seconds } from '../../accounts/schedule.ts';
+import { changedSchedule, scheduleFields } from '../../accounts/schedule.ts';
 import { currentEpoch, ensureSeed } from '../../accounts/seed.ts';
 import { missingPolicyWarnings } from '../../accounts/warnings.ts';
 import { addressChange } from './address-change.ts';
 import {
+  CONNECTION_FIELDS,
   CONNECTIONS,
   type Connection,
   dialectOf,
@@ -84,13 +86,10 @@ async function updatedConnection(call: Call, ofPlugin: Json = {}) {
     name,
     plugin,
     ...changedDetails(call, old),
-    allowedRoles: fields.allowed_roles ?? old?.allowedRoles ?? [],
+    ...withGiven(CONNECTION_FIELDS, old, call),
+    // A write that omits it tests the login, whatever the last one said.
     verifies: fields.verify_connection,
-    passwordPolicy: fields.password_policy ?? old?.passwordPolicy ?? '',
-    rotationStatements: fields.root_rotation_statements ?? old?.rotationStatements ?? [],
     schedule: await changedSchedule(call, fields, old?.schedule),
-    isScheduleDisabled: fields.disable_automated_rotation ?? old?.isScheduleDisabled ?? false,
-    skipsImportRotation: fields.skip_static_role_import_rotation ?? old?.skipsImportRotation ?? false,
     limits: { defaultTtlMs: call.defaultLeaseTtlMs, maxTtlMs: call.maxLeaseTtlMs },
   };
   const connection =
@@ -312,22 +311,16 @@ async function read({ tx, view, fields }: Call): Promise<Response> {
   const running = plugin && (await resolvePlugin(tx, plugin))?.version;
   return {
     data: {
-      allowed_roles: connection.allowedRoles,
+      ...shownFields(CONNECTION_FIELDS, connection),
       connection_details: {
         ...connection.shownDetails,
         ...(details.connection_url && { connection_url: redacted(details.connection_url) }),
       },
-      disable_automated_rotation: connection.isScheduleDisabled,
-      password_policy: connection.passwordPolicy,
       plugin_name: connection.plugin,
       plugin_version: shownVersion(plugin?.version ?? ''),
       ...(running && { running_plugin_version: running }),
       root_credentials_rotate_statements: connection.rotationStatements,
-      rotation_period: seconds(schedule.periodMs),
-      rotation_schedule: schedule.cron,
-      rotation_window: seconds(schedule.windowMs),
-      skip_static_role_import_rotation: connection.skipsImportRotation,
-      verify_connection: connection.verifies,
+      ...scheduleFields(schedule),
     },
   };
 }

@@ -1,10 +1,11 @@
 /** A connection as it is stored. The password of its root user has an entry of its own (password.ts). */
 
 import type { Fields } from '@holdfast/api';
-import type { CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
+import { type CONNECTION_DETAILS, databaseConnection } from '@holdfast/api/endpoints/database';
 import { matchesAny } from '@holdfast/api/glob';
 import { isAmbiguousUrl } from '../../../base/database-url.ts';
 import { badRequest } from '../../../base/refusal.ts';
+import { computed, type Entry, hidden, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { PluginId } from '../../../model/mounts/external-plugins.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
@@ -21,7 +22,23 @@ export type Details = Partial<
   Pick<Fields<typeof databaseConnection>, Exclude<keyof typeof CONNECTION_DETAILS, 'password'>>
 >;
 
-export type Connection = {
+const field = rowsOf(databaseConnection.fields);
+
+export const CONNECTION_FIELDS = {
+  allowedRoles: field('allowed_roles', { vault: SAME }),
+  verifies: field('verify_connection', { vault: SAME }),
+  passwordPolicy: field('password_policy', { vault: SAME }),
+  /** A read shows them under the `vault` name. */
+  rotationStatements: field('root_rotation_statements', {
+    vault: 'root_credentials_rotate_statements',
+    show: hidden,
+  }),
+  schedule: computed<Schedule>(),
+  isScheduleDisabled: field('disable_automated_rotation', {}),
+  skipsImportRotation: field('skip_static_role_import_rotation', {}),
+};
+
+export type Connection = Entry<typeof CONNECTION_FIELDS> & {
   readonly name: string;
   readonly plugin: string;
   /**
@@ -32,13 +49,6 @@ export type Connection = {
   readonly details: Details;
   /** The details in the types that the client sent, without secrets: clients compare them with their own. */
   readonly shownDetails: Json;
-  readonly allowedRoles: readonly string[];
-  readonly verifies: boolean;
-  readonly passwordPolicy: string;
-  readonly rotationStatements: readonly string[];
-  readonly schedule: Schedule;
-  readonly isScheduleDisabled: boolean;
-  readonly skipsImportRotation: boolean;
   /** The mount's TTL limits at the last write, for leases created outside a request. */
   readonly limits: TtlLimits;
 };

@@ -1,6 +1,6 @@
 /** Dynamic and static roles as they are stored. The two kinds share one set of names. */
 
-import { databaseRole } from '@holdfast/api/endpoints/database';
+import { databaseRole, databaseStaticRole } from '@holdfast/api/endpoints/database';
 import { badRequest } from '../../../base/refusal.ts';
 import { computed, type Entry, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
@@ -28,12 +28,18 @@ export const ROLE_FIELDS = {
 
 export type Role = Entry<typeof ROLE_FIELDS> & { readonly name: string };
 
-export type StaticRole = AnyRole & {
-  readonly username: string;
-  readonly statements: readonly string[];
-  readonly schedule: Schedule;
-  readonly skipsImportRotation: boolean;
+const staticField = rowsOf(databaseStaticRole.fields);
+
+export const STATIC_ROLE_FIELDS = {
+  connection: staticField('db_name', { vault: SAME }),
+  username: staticField('username', {}),
+  credential: computed<Credential>(),
+  statements: staticField('rotation_statements', {}),
+  schedule: computed<Schedule>(),
+  skipsImportRotation: staticField('skip_import_rotation', { vault: SAME }),
 };
+
+export type StaticRole = Entry<typeof STATIC_ROLE_FIELDS> & { readonly name: string };
 
 export const ROLES = 'role/';
 export const STATIC_ROLES = 'static-role/';

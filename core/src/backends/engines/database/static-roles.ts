@@ -11,6 +11,7 @@ import { base62 } from '../../../base/ids.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
@@ -40,6 +41,7 @@ import {
   getStaticRole,
   passwordPolicyOf,
   refuseDuplicateName,
+  STATIC_ROLE_FIELDS,
   STATIC_ROLES,
   type StaticRole,
 } from './role.ts';
@@ -64,24 +66,23 @@ async function updatedRole(call: Call, old: StaticRole | undefined): Promise<Sta
   if (username === undefined) throw badRequest('username is a required field to create a static account');
   if (old !== undefined && username !== old.username)
     throw badRequest('cannot update static account username');
+  const found = await getConnection(view, connection);
   const role: StaticRole = {
     name,
-    connection,
+    ...withGiven(
+      STATIC_ROLE_FIELDS,
+      old ?? { skipsImportRotation: found?.skipsImportRotation ?? false },
+      call,
+    ),
     username,
     credential: changedCredential(env, fields, old?.credential),
-    statements: fields.rotation_statements ?? old?.statements ?? [],
     schedule: await changedSchedule({ env, instance }, fields, old?.schedule, STATIC_WINDOW_MS_MIN),
-    skipsImportRotation:
-      fields.skip_import_rotation ??
-      (old ?? (await getConnection(view, connection)))?.skipsImportRotation ??
-      false,
   };
   if (role.schedule.periodMs === 0 && role.schedule.cron === '') {
     throw badRequest(
       'one of rotation_schedule or rotation_period must be provided to create a static account',
     );
   }
-  const found = await getConnection(view, connection);
   checkStaticCredential(role, found);
   checkEntry(call, role, old);
   if (found?.external) return role;
@@ -203,12 +204,9 @@ async function read({ view, fields }: Call): Promise<Response> {
   return {
     data: {
       ...shownCredential(role.credential),
-      db_name: role.connection,
+      ...shownFields(STATIC_ROLE_FIELDS, role),
       ...(password?.isRotated && { last_vault_rotation: displayTime(password, 'time') }),
       ...shownSchedule(role),
-      rotation_statements: role.statements,
-      skip_import_rotation: role.skipsImportRotation,
-      username: role.username,
     },
     warnings: await rotationWarnings(view, `static/${role.name}`),
   };

@@ -2,9 +2,12 @@
  * The version history of one secret, and how a write, delete, undelete or destroy changes it. Nothing here reads or writes
  * storage.
  */
+
 import { asMigrated, displayTime, type Migrated } from '../../../base/as-migrated.ts';
+import { seconds } from '../../../base/time.ts';
+import { checkDuration } from '../../../model/logical/duration.ts';
 import type { Json } from '../../../model/logical/request.ts';
-import type { Settings } from './settings.ts';
+import { DEFAULT_SETTINGS, SETTINGS_FIELDS, type Settings } from './settings.ts';
 
 /** The metadata of one version. Times are ms since 1970. */
 export type Version = Migrated & {
@@ -14,23 +17,26 @@ export type Version = Migrated & {
   readonly destroyed: boolean;
 };
 
-export type History = Migrated & {
-  /** By version number. */
-  readonly versions: Readonly<Record<string, Version>>;
-  /** 0 while there is only metadata. */
-  readonly currentVersion: number;
-  readonly oldestVersion: number;
-  readonly createdTime: number;
-  readonly updatedTime: number;
-  readonly maxVersions: number;
-  readonly casRequired: boolean;
-  readonly metadataCasRequired?: boolean | undefined;
-  /** Counts the writes of settings and custom metadata. Absent: 0. */
-  readonly metadataVersion?: number | undefined;
-  /** ms; 0 uses the mount's setting. */
-  readonly deleteVersionAfterMs: number;
-  readonly customMetadata: Readonly<Record<string, string>> | null;
+/** The settings of one secret. */
+export const SECRET_FIELDS = {
+  ...SETTINGS_FIELDS,
+  /** 0 uses the mount's setting. */
+  deleteVersionAfterMs: { ...SETTINGS_FIELDS.deleteVersionAfterMs, parse: wholeSeconds },
 };
+
+export type History = Migrated &
+  Settings & {
+    /** By version number. */
+    readonly versions: Readonly<Record<string, Version>>;
+    /** 0 while there is only metadata. */
+    readonly currentVersion: number;
+    readonly oldestVersion: number;
+    readonly createdTime: number;
+    readonly updatedTime: number;
+    /** Counts the writes of settings and custom metadata. Absent: 0. */
+    readonly metadataVersion?: number | undefined;
+    readonly customMetadata: Readonly<Record<string, string>> | null;
+  };
 
 /** The number of versions kept if neither the mount nor the secret sets one. */
 const VERSIONS_DEFAULT = 10;
@@ -42,9 +48,7 @@ export function newHistory(now: number): History {
     oldestVersion: 0,
     createdTime: now,
     updatedTime: now,
-    maxVersions: 0,
-    casRequired: false,
-    deleteVersionAfterMs: 0,
+    ...DEFAULT_SETTINGS,
     customMetadata: null,
   };
 }
@@ -172,4 +176,9 @@ export function versionMetadataJson(history: History, number: number, one: Versi
 export function customMetadataJson(history: History): Json | null {
   const pairs = history.customMetadata;
   return pairs === null || Object.keys(pairs).length === 0 ? null : pairs;
+}
+
+function wholeSeconds(age: number): number {
+  checkDuration('delete_version_after', age);
+  return seconds(age) * 1000;
 }

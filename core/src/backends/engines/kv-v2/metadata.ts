@@ -1,12 +1,12 @@
 /** <mount>/metadata/<path>: settings and history of a secret, and LIST. */
+
 import { kvV2DetailedMetadata, kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { asMigrated, displayTime } from '../../../base/as-migrated.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, notFound, permissionDenied } from '../../../base/refusal.ts';
-import { goDuration, seconds } from '../../../base/time.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
-import { checkDuration } from '../../../model/logical/duration.ts';
+import { givenFields, shownFields } from '../../../model/logical/field-table.ts';
 import { laterFields } from '../../../model/logical/later-fields.ts';
 import { listResponse, pageOf } from '../../../model/logical/page.ts';
 import { isReset } from '../../../model/logical/patch.ts';
@@ -20,11 +20,11 @@ import {
   type History,
   isDeleted,
   newHistory,
+  SECRET_FIELDS,
   versionJson,
   withNextMetadataVersion,
 } from './history.ts';
 import { rootWarning } from './invalid-path.ts';
-import { checkMaxVersions } from './numbers.ts';
 import {
   areasOf,
   dropSecret,
@@ -33,7 +33,7 @@ import {
   loadHistoryToChange,
   storeHistory,
 } from './secrets.ts';
-import { loadSettings } from './settings.ts';
+import { loadSettings, SETTINGS_FIELDS } from './settings.ts';
 
 type Call = Context<typeof kvV2Metadata>;
 
@@ -45,13 +45,11 @@ export async function historyJson(call: Pick<Context, 'view' | 'apiLevel'>, hist
     history.metadataVersion === undefined &&
     asMigrated(history, 'updatedTime', history.updatedTime) !== undefined;
   return {
-    cas_required: history.casRequired,
+    ...shownFields(SECRET_FIELDS, { ...history, metadataCasRequired: undefined }),
     created_time: displayTime(history, 'createdTime'),
     current_version: history.currentVersion,
     custom_metadata: customMetadataJson(history),
-    delete_version_after: goDuration(history.deleteVersionAfterMs),
     ...(updatedBy !== undefined && { last_updated_by: updatedBy }),
-    max_versions: history.maxVersions,
     ...(!isFromVault && (await metadataCasJson(call, history))),
     oldest_version: history.oldestVersion,
     updated_time: displayTime(history, 'updatedTime'),
@@ -127,31 +125,10 @@ async function namesNotDeleted(call: Call): Promise<readonly string[]> {
   }
 }
 
-function wholeSeconds(age: number): number {
-  checkDuration('delete_version_after', age);
-  return seconds(age) * 1000;
-}
-
-/** Returns the fields that the request sets; the others are absent. */
-function settingsOf({ fields }: Call): Partial<History> {
-  const { max_versions, cas_required, delete_version_after, metadata_cas_required } = fields;
-  return {
-    ...(max_versions !== undefined && { maxVersions: checkMaxVersions(max_versions) }),
-    ...(cas_required !== undefined && { casRequired: cas_required }),
-    ...(metadata_cas_required !== undefined && { metadataCasRequired: metadata_cas_required }),
-    ...(delete_version_after !== undefined && { deleteVersionAfterMs: wholeSeconds(delete_version_after) }),
-  };
-}
-
 async function respond(call: Call): Promise<Response> {
-  const settings = await loadSettings(call.view);
-  const warnings = (
-    [
-      ['cas_required', settings.casRequired],
-      ['metadata_cas_required', settings.metadataCasRequired],
-    ] as const
-  )
-    .filter(([name, isMandated]) => isMandated && call.fields[name] === false)
+  const mandated = shownFields(SETTINGS_FIELDS, await loadSettings(call.view));
+  const warnings = Object.entries(call.fields)
+    .filter(([name, value]) => value === false && mandated[name] === true)
     .map(
       ([name]) => `"${name}" set to false, but is mandated by backend config. This value will be ignored.`,
     );
@@ -164,7 +141,7 @@ async function update(call: Call): Promise<Response> {
   if (fields.path === '') throw badRequest('missing path');
   refuseFolder(fields.path);
   const changes: Partial<History> = {
-    ...settingsOf(call),
+    ...givenFields(SECRET_FIELDS, call),
     ...(fields.custom_metadata !== undefined && {
       customMetadata: parseCustomMetadata(fields.custom_metadata, false),
     }),
@@ -195,7 +172,7 @@ async function patch(call: Call): Promise<Response> {
   if (fields.path === '' && !request.path.endsWith('/')) return rootWarning(request);
   if (fields.path === '') throw badRequest('missing path');
   refuseFolder(fields.path);
-  const settings = settingsOf(call);
+  const settings = givenFields(SECRET_FIELDS, call);
   const touchesPairs = fields.custom_metadata !== undefined || isReset(request, 'custom_metadata');
   if (Object.keys(settings).length === 0 && !touchesPairs) return NO_CONTENT;
   const history = await loadHistoryToChange(call, fields.path);

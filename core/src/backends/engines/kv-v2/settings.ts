@@ -1,23 +1,39 @@
 /** Settings that hold for a whole KV v2 mount, stored at `config`. */
+
+import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
+import { goDuration, seconds } from '../../../base/time.ts';
+import { defaultsOf, type Entry, rowsOf } from '../../../model/logical/field-table.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
+import { checkMaxVersions } from './numbers.ts';
 
-export type Settings = {
+const field = rowsOf(kvV2Config.fields);
+
+/** What a negative `delete_version_after` is stored as. */
+const TURNED_OFF_MS = -1000;
+
+/** Each secret has these settings too. The `vault` names are those of the protobuf schemas. */
+export const SETTINGS_FIELDS = {
   /** 0 = the default of 10. */
-  readonly maxVersions: number;
-  readonly casRequired: boolean;
+  maxVersions: field('max_versions', { vault: 'maxVersions', parse: checkMaxVersions }),
+  casRequired: field('cas_required', { vault: 'casRequired' }),
   /** Absent until it is given, so that the settings read as in Vault. */
-  readonly metadataCasRequired?: boolean | undefined;
-  /** ms; 0 none, negative turns deletion by age off for every secret. */
-  readonly deleteVersionAfterMs: number;
+  metadataCasRequired: field('metadata_cas_required', { vault: 'metadataCasRequired', optional: true }),
+  /** 0 none, negative turns deletion by age off for every secret. */
+  deleteVersionAfterMs: field('delete_version_after', {
+    parse: (ms) => (ms < 0 ? TURNED_OFF_MS : seconds(ms) * 1000),
+    show: goDuration,
+  }),
 };
 
-const DEFAULTS: Settings = { maxVersions: 0, casRequired: false, deleteVersionAfterMs: 0 };
+export type Settings = Entry<typeof SETTINGS_FIELDS>;
+
+export const DEFAULT_SETTINGS = defaultsOf(SETTINGS_FIELDS);
 
 const KEY = 'config';
 
 export async function loadSettings(view: ReadTx): Promise<Settings> {
-  return (await getFrozenJson<Settings>(view, KEY)) ?? DEFAULTS;
+  return (await getFrozenJson<Settings>(view, KEY)) ?? DEFAULT_SETTINGS;
 }
 
 export function storeSettings(view: Tx, settings: Settings): void {

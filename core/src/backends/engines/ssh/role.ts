@@ -5,11 +5,12 @@
  */
 
 import type { Fields } from '@holdfast/api';
-import type { sshRole } from '@holdfast/api/endpoints/ssh';
+import { sshRole } from '@holdfast/api/endpoints/ssh';
 import { isCidr } from '../../../base/cidr.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
+import { type Entry, rowsOf, SAME, withGiven } from '../../../model/logical/field-table.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
@@ -17,8 +18,65 @@ import { accountName } from '../account-name.ts';
 import { DEFAULT_REF } from './issuer.ts';
 import { type Options, RSA_HASHES } from './openssh/certificate.ts';
 
-export type OtpRole = ReturnType<typeof otpRole>;
-export type CaRole = ReturnType<typeof caRole>;
+const field = rowsOf(sshRole.fields);
+const PLAIN = { vault: SAME } as const;
+const PORT = 22;
+
+export const OTP_FIELDS = {
+  allowed_users: field('allowed_users', PLAIN),
+  cidr_list: field('cidr_list', {}),
+  default_user: field('default_user', PLAIN),
+  exclude_cidr_list: field('exclude_cidr_list', {}),
+  key_type: field('key_type', { ...PLAIN, parse: () => 'otp' as const }),
+  port: field('port', { ...PLAIN, default: PORT, parse: (port) => port || PORT }),
+};
+
+export const CA_FIELDS = {
+  algorithm_signer: field('algorithm_signer', {
+    ...PLAIN,
+    default: 'default',
+    parse: (name) => name || 'default',
+  }),
+  allow_bare_domains: field('allow_bare_domains', PLAIN),
+  allow_empty_principals: field('allow_empty_principals', PLAIN),
+  allow_host_certificates: field('allow_host_certificates', PLAIN),
+  allow_subdomains: field('allow_subdomains', PLAIN),
+  allow_user_certificates: field('allow_user_certificates', PLAIN),
+  allow_user_key_ids: field('allow_user_key_ids', PLAIN),
+  allowed_critical_options: field('allowed_critical_options', {}),
+  allowed_domains: field('allowed_domains', PLAIN),
+  allowed_domains_template: field('allowed_domains_template', PLAIN),
+  allowed_extensions: field('allowed_extensions', {}),
+  allowed_user_key_lengths: field('allowed_user_key_lengths', {
+    vault: 'allowed_user_key_types_lengths',
+    parse: keyLengths,
+  }),
+  allowed_users: field('allowed_users', PLAIN),
+  allowed_users_template: field('allowed_users_template', PLAIN),
+  default_critical_options: field('default_critical_options', {
+    parse: (given) => optionsOf('default_critical_options', given),
+  }),
+  default_extensions: field('default_extensions', {
+    parse: (given) => optionsOf('default_extensions', given),
+  }),
+  default_extensions_template: field('default_extensions_template', PLAIN),
+  default_user: field('default_user', PLAIN),
+  default_user_template: field('default_user_template', PLAIN),
+  key_id_format: field('key_id_format', PLAIN),
+  key_type: field('key_type', { ...PLAIN, parse: () => 'ca' as const }),
+  max_ttl: field('max_ttl', { parse: (ms) => secondsOf('max_ttl', ms) }),
+  not_before_duration: field('not_before_duration', { parse: (ms) => secondsOf('not_before_duration', ms) }),
+  ttl: field('ttl', { parse: (ms) => secondsOf('ttl', ms) }),
+  // These two come from OpenBao, and are stored and shown only where they matter.
+  allow_commas_in_identity_templates: field('allow_commas_in_identity_templates', { optional: true }),
+  issuer_ref: field('issuer_ref', {
+    optional: true,
+    parse: (ref) => (ref === DEFAULT_REF ? undefined : ref || undefined),
+  }),
+};
+
+export type OtpRole = Entry<typeof OTP_FIELDS>;
+export type CaRole = Entry<typeof CA_FIELDS>;
 export type Role = OtpRole | CaRole;
 
 type Given = Fields<typeof sshRole>;
@@ -71,53 +129,18 @@ export function secondsOf(field: string, ms = 0): number {
   return seconds(ms);
 }
 
-function otpRole(given: Given) {
+function otpRole(given: Given): OtpRole {
   if (!given.default_user) throw badRequest('missing default user');
-  return {
-    allowed_users: given.allowed_users ?? '',
-    cidr_list: given.cidr_list ?? '',
-    default_user: given.default_user,
-    exclude_cidr_list: given.exclude_cidr_list ?? '',
-    key_type: 'otp',
-    port: given.port || 22,
-  } as const;
+  return withGiven(OTP_FIELDS, undefined, { fields: given });
 }
 
-function caRole(given: Given) {
+function caRole(given: Given): CaRole {
   checkCaRole(given);
   const listsByTemplate =
     given.allowed_users_template || given.allowed_domains_template || given.default_user_template;
-  return {
-    algorithm_signer: given.algorithm_signer || 'default',
-    allow_bare_domains: given.allow_bare_domains,
-    allow_empty_principals: given.allow_empty_principals,
-    allow_host_certificates: given.allow_host_certificates,
-    allow_subdomains: given.allow_subdomains,
-    allow_user_certificates: given.allow_user_certificates,
-    allow_user_key_ids: given.allow_user_key_ids,
-    allowed_critical_options: given.allowed_critical_options ?? '',
-    allowed_domains: given.allowed_domains ?? '',
-    allowed_domains_template: given.allowed_domains_template,
-    allowed_extensions: given.allowed_extensions ?? '',
-    allowed_user_key_lengths: keyLengths(given.allowed_user_key_lengths),
-    allowed_users: given.allowed_users ?? '',
-    allowed_users_template: given.allowed_users_template,
-    default_critical_options: optionsOf('default_critical_options', given.default_critical_options),
-    default_extensions: optionsOf('default_extensions', given.default_extensions),
-    default_extensions_template: given.default_extensions_template,
-    default_user: given.default_user ?? '',
-    default_user_template: given.default_user_template,
-    key_id_format: given.key_id_format ?? '',
-    key_type: 'ca',
-    max_ttl: secondsOf('max_ttl', given.max_ttl),
-    not_before_duration: secondsOf('not_before_duration', given.not_before_duration),
-    ttl: secondsOf('ttl', given.ttl),
-    // This setting and `issuer_ref` come from OpenBao, and are stored and shown only where they matter. Version 0.1.0 allows
-    // commas unless it finds `false` here.
-    allow_commas_in_identity_templates:
-      given.allow_commas_in_identity_templates ?? (listsByTemplate ? false : undefined),
-    issuer_ref: given.issuer_ref === DEFAULT_REF ? undefined : given.issuer_ref || undefined,
-  } as const;
+  // Version 0.1.0 allows commas unless it finds `false` here.
+  const unlessGiven = listsByTemplate ? { allow_commas_in_identity_templates: false } : {};
+  return withGiven(CA_FIELDS, unlessGiven, { fields: given });
 }
 
 function checkCaRole(given: Given): void {

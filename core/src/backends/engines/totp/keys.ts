@@ -5,12 +5,13 @@ import { type Bytes, toBase64 } from '../../../base/bytes.ts';
 import type { Entropy } from '../../../base/env.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { accountName } from '../account-name.ts';
 import { fromBase32, toBase32 } from './base32.ts';
-import { getKey, isAlgorithm, KEY_BYTES_MAX, KEYS, type Key } from './key.ts';
+import { getKey, isAlgorithm, KEY_BYTES_MAX, KEY_FIELDS, KEYS, type Key } from './key.ts';
 import { type Given, keyUrl, withUrl } from './key-url.ts';
 import { qrCode } from './qr-code.ts';
 import { deleteSpent } from './spent.ts';
@@ -26,9 +27,7 @@ export const keyRoute = route(totpKey, { read, update, delete: remove });
 
 async function read({ view, fields }: Call): Promise<Response> {
   const key = await getKey(view, fields.name);
-  if (key === undefined) return {};
-  const { algorithm, digits, issuer } = key;
-  return { data: { account_name: key.accountName, algorithm, digits, issuer, period: key.periodSeconds } };
+  return key === undefined ? {} : { data: { ...shownFields(KEY_FIELDS, key), algorithm: key.algorithm } };
 }
 
 async function update({ view, fields, env }: Call): Promise<Response> {
@@ -68,16 +67,16 @@ function checkTexts(given: Given): void {
 }
 
 function settingsOf(given: Given): Omit<Key, 'secret'> {
-  const { digits, skew, issuer = '' } = given;
+  const settings = withGiven(KEY_FIELDS, undefined, { fields: given });
+  const { digits, skew, periodSeconds } = settings;
   const algorithm = given.algorithm.trim().toUpperCase();
-  const periodSeconds = Math.floor(given.period / 1000);
   if (digits !== 6 && digits !== 8) throw badRequest('the digits value can only be 6 or 8');
   if (!isAlgorithm(algorithm)) throw badRequest('the algorithm value is not valid');
   if (periodSeconds <= 0) throw badRequest('the period value must be greater than zero');
   if (skew !== 0 && skew !== 1) throw badRequest('the skew value must be 0 or 1');
   if (given.qr_size < 0) throw badRequest('the qr_size value must be greater than or equal to zero');
   if (given.key_size <= 0) throw badRequest('the key_size value must be greater than zero');
-  return { issuer, accountName: given.account_name ?? '', periodSeconds, algorithm, digits, skew };
+  return { ...settings, algorithm };
 }
 
 function newSecret(given: Given, entropy: Entropy): Bytes {

@@ -1,21 +1,15 @@
 /** Creates a key: validates its settings against its type, and generates the first version. */
+
 import { seconds } from '../../../base/time.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { internalError, userError } from './failure.ts';
 import { generateVersion, type KeygenContext } from './generate-version.ts';
-import { type Key, type KeyVersion, putKey, putVersion } from './key.ts';
-import { KEY_TYPES, type KeyType } from './key-type.ts';
+import { KEY_FIELDS, type Key, type KeyVersion, putKey, putVersion } from './key.ts';
+import { KEY_TYPES } from './key-type.ts';
 
-export type NewKey = {
-  readonly name: string;
-  readonly type: KeyType;
-  readonly derived: boolean;
-  readonly convergent: boolean;
-  readonly exportable?: boolean;
-  readonly allowPlaintextBackup?: boolean;
-  readonly autoRotatePeriodMs?: number;
-  readonly keySize?: number;
-};
+export type NewKey = Pick<Key, 'name' | 'type' | 'derived' | 'convergent'> &
+  Partial<Pick<Key, 'exportable' | 'allowPlaintextBackup' | 'autoRotatePeriodMs' | 'keySize'>>;
 
 export type GeneratedKey = { readonly key: Key; readonly version: KeyVersion };
 
@@ -30,7 +24,7 @@ export function autoRotatePeriod(ms: number | undefined): number {
 
 /** Returns a key's settings without versions. Fails if its type does not support them. */
 export function blankKey(requested: NewKey): Key {
-  const { name, type, derived, convergent } = requested;
+  const { type, derived, convergent } = requested;
   const { derives, converges } = KEY_TYPES[type];
   if (!derives && (derived || convergent)) {
     throw internalError(`key derivation and convergent encryption not supported for keys of type ${type}`);
@@ -38,25 +32,7 @@ export function blankKey(requested: NewKey): Key {
   if (!converges && convergent) {
     throw internalError(`convergent encryption not supported for keys of type ${type}`);
   }
-  return {
-    name,
-    type,
-    derived,
-    kdf: 'hkdf',
-    convergent,
-    convergentVersion: convergent ? -1 : 0,
-    exportable: requested.exportable ?? false,
-    allowPlaintextBackup: requested.allowPlaintextBackup ?? false,
-    deletionAllowed: false,
-    latestVersion: 0,
-    minAvailableVersion: 0,
-    minDecryptionVersion: 1,
-    minEncryptionVersion: 0,
-    autoRotatePeriodMs: requested.autoRotatePeriodMs ?? 0,
-    ...(requested.keySize !== undefined && { keySize: requested.keySize }),
-    imported: false,
-    allowImportedRotation: false,
-  };
+  return { ...defaultsOf(KEY_FIELDS, requested), type, kdf: 'hkdf', convergentVersion: convergent ? -1 : 0 };
 }
 
 /** Generates a key with its first version, without storing it. */

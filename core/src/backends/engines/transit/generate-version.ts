@@ -5,7 +5,7 @@ import { type Bytes, concat, fromBase64, toBase64 } from '../../../base/bytes.ts
 import type { Requester } from '../../../base/crypto.ts';
 import type { Env } from '../../../base/env.ts';
 import { internalError } from './failure.ts';
-import type { KeyVersion } from './key.ts';
+import type { Key, KeyVersion } from './key.ts';
 import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, KEY_TYPES, type KeyType } from './key-type.ts';
 
 const HMAC_KEY_BYTES = 32;
@@ -13,12 +13,7 @@ const HMAC_KEY_BYTES = 32;
 /** The current convergent scheme: the nonce is an HMAC of the plaintext, under a key derived for the context. */
 const CONVERGENT_VERSION = 3;
 
-export type VersionOptions = {
-  readonly type: KeyType;
-  readonly keySize?: number;
-  readonly convergent: boolean;
-  readonly convergentVersion: number;
-};
+export type VersionOptions = Pick<Key, 'type' | 'keySize' | 'convergent' | 'convergentVersion'>;
 
 /** What key generation needs: the environment, and the requester. */
 export type KeygenContext = Requester & { readonly env: Env };

@@ -4,44 +4,51 @@
  * number of requests use one key at a time.
  */
 
+import { transitKey, transitKeyConfig } from '@holdfast/api/endpoints/transit-keys';
 import type { Migrated } from '../../../base/as-migrated.ts';
 import type { Env } from '../../../base/env.ts';
 import { isIdentifier } from '../../../base/identifier.ts';
 import { paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
+import { computed, type Entry, hidden, rowsOf, SAME } from '../../../model/logical/field-table.ts';
 import { getFrozenJson, getFrozenKeys, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { userError } from './failure.ts';
 import type { KeyType } from './key-type.ts';
 
-export type Key = {
-  readonly name: string;
-  readonly type: KeyType;
+const field = rowsOf({ ...transitKey.fields, ...transitKeyConfig.fields });
+
+export const KEY_FIELDS = {
+  name: field('name', { vault: SAME }),
+  type: computed<KeyType>(),
   /** Each context has a key of its own; the stored one is never used itself. */
-  readonly derived: boolean;
+  derived: field('derived', { vault: SAME }),
   /** Imported keys, and those from before Vault 0.6, derive by the counter mode of NIST SP 800-108. */
-  readonly kdf: 'hkdf' | 'counter';
-  readonly convergent: boolean;
+  kdf: computed<'hkdf' | 'counter'>(),
+  convergent: field('convergent_encryption', { vault: SAME, show: hidden }),
   /** The convergent nonce scheme for versions that do not record one: 1 or 2, or -1 if all versions do. */
-  readonly convergentVersion: number;
-  readonly exportable: boolean;
-  readonly allowPlaintextBackup: boolean;
-  readonly deletionAllowed: boolean;
+  convergentVersion: { type: 'int', vault: 'convergent_version', show: hidden },
+  exportable: field('exportable', { vault: SAME }),
+  allowPlaintextBackup: field('allow_plaintext_backup', { vault: SAME }),
+  deletionAllowed: field('deletion_allowed', { vault: SAME }),
+  latestVersion: { api: 'latest_version', type: 'int', vault: SAME },
+  /** Older versions are deleted; 0 until the key is trimmed. */
+  minAvailableVersion: { api: 'min_available_version', type: 'int', vault: SAME },
+  minDecryptionVersion: field('min_decryption_version', { vault: SAME, default: 1 }),
+  /** 0 sets no minimum. */
+  minEncryptionVersion: field('min_encryption_version', { vault: SAME }),
+  /** 0 disables automatic rotation. */
+  autoRotatePeriodMs: field('auto_rotate_period', { vault: SAME, show: (ms) => ms / 1000 }),
+  /** The size of an `hmac` key, bytes. */
+  keySize: { api: 'key_size', type: 'int', vault: SAME, optional: true },
+  /** Whether its latest version was generated elsewhere. */
+  imported: { api: 'imported_key', type: 'bool', vault: 'Imported' },
+  allowImportedRotation: { type: 'bool', vault: 'AllowImportedKeyRotation', show: hidden },
+} as const;
+
+export type Key = Entry<typeof KEY_FIELDS> & {
   /** The key is unusable until it is restored. */
   readonly softDeleted?: true;
-  readonly latestVersion: number;
-  /** Older versions are deleted; 0 until the key is trimmed. */
-  readonly minAvailableVersion: number;
-  readonly minDecryptionVersion: number;
-  /** 0 sets no minimum. */
-  readonly minEncryptionVersion: number;
-  /** 0 disables automatic rotation. */
-  readonly autoRotatePeriodMs: number;
-  /** The size of an `hmac` key, bytes. */
-  readonly keySize?: number;
-  /** Whether its latest version was generated elsewhere. */
-  readonly imported: boolean;
-  readonly allowImportedRotation: boolean;
   readonly backupInfo?: Event;
   readonly restoreInfo?: Event;
 };

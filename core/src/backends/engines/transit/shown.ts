@@ -8,11 +8,13 @@ import { type Bytes, fromBase64, toBase64 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
 import { certificateChain, pem } from '../../../base/x509/pem.ts';
 import type { Context } from '../../../model/logical/context.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import { type ApiLevelContext, laterFields } from '../../../model/logical/later-fields.ts';
 import type { Json, Response } from '../../../model/logical/request.ts';
 import { ed25519Point } from './generate-version.ts';
 import {
   type Event,
+  KEY_FIELDS,
   type Key,
   type KeyVersion,
   type RecoveredKey,
@@ -45,24 +47,13 @@ export async function shownKey(
   );
   return {
     data: {
-      name: key.name,
+      ...shownFields(KEY_FIELDS, key),
       type: key.type,
-      derived: key.derived,
-      deletion_allowed: key.deletionAllowed,
-      min_available_version: key.minAvailableVersion,
-      min_decryption_version: key.minDecryptionVersion,
-      min_encryption_version: key.minEncryptionVersion,
-      latest_version: key.latestVersion,
-      exportable: key.exportable,
-      allow_plaintext_backup: key.allowPlaintextBackup,
       supports_encryption: encrypts,
       supports_decryption: encrypts,
       supports_signing: signs,
       supports_derivation: derives,
-      auto_rotate_period: key.autoRotatePeriodMs / 1000,
-      imported_key: key.imported,
       ...(key.softDeleted && { soft_deleted: true }),
-      ...(key.keySize !== undefined && { key_size: key.keySize }),
       ...(key.imported && { imported_key_allow_rotation: key.allowImportedRotation }),
       ...(key.backupInfo && { backup_info: shownEvent(key.backupInfo) }),
       ...(key.restoreInfo && { restore_info: shownEvent(key.restoreInfo) }),

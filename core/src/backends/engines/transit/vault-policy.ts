@@ -20,10 +20,19 @@ import type { Jwk, Key as KeyPair } from '../../../base/keys.ts';
 import type { Steps } from '../../../base/pace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import { pem } from '../../../base/x509/pem.ts';
+import { eachVaultRow, type Values } from '../../../model/logical/field-table.ts';
 import { blankKey } from './create.ts';
 import { internalError } from './failure.ts';
 import { ed25519Point, ed25519PrivateKey, ed25519PublicKey, privateHalf } from './generate-version.ts';
-import { converting, type Event, type Key, type KeyVersion, VERSIONS_MAX, type Versions } from './key.ts';
+import {
+  converting,
+  type Event,
+  KEY_FIELDS,
+  type Key,
+  type KeyVersion,
+  VERSIONS_MAX,
+  type Versions,
+} from './key.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -68,32 +77,22 @@ export function* toVault(
     { length: key.latestVersion - key.minAvailableVersion + 1 },
     (_, i) => entries.get(i + key.minAvailableVersion) ?? NO_ENTRY,
   );
+  const settings: Json = {
+    ...key,
+    autoRotatePeriodMs: exactNumber(BigInt(key.autoRotatePeriodMs) * NS_PER_MS),
+  };
   return {
     policy: {
-      name: key.name,
-      ...(key.keySize !== undefined && { key_size: key.keySize }),
+      ...Object.fromEntries(eachVaultRow(KEY_FIELDS).map(([stored, name]) => [name, settings[stored]])),
       keys: Object.fromEntries(usable),
-      derived: key.derived,
       kdf: key.derived && key.kdf === 'hkdf' ? 1 : 0,
-      convergent_encryption: key.convergent,
-      exportable: key.exportable,
-      min_decryption_version: key.minDecryptionVersion,
-      min_encryption_version: key.minEncryptionVersion,
-      latest_version: key.latestVersion,
       archive_version: key.latestVersion,
       archive_min_version: key.minAvailableVersion,
-      min_available_version: key.minAvailableVersion,
-      deletion_allowed: key.deletionAllowed,
-      convergent_version: key.convergentVersion,
       type: TYPE_NUMBERS[key.type],
       backup_info: eventEntry(key.backupInfo),
       restore_info: eventEntry(key.restoreInfo),
-      allow_plaintext_backup: key.allowPlaintextBackup,
       version_template: '',
       storage_prefix: '',
-      auto_rotate_period: exactNumber(BigInt(key.autoRotatePeriodMs) * NS_PER_MS),
-      Imported: key.imported,
-      AllowImportedKeyRotation: key.allowImportedRotation,
     },
     archived_keys: { keys: archived },
   };
@@ -172,24 +171,18 @@ export function* fromVault(
   const from = object(policy, 'policy');
   const type = typeOf(from);
   const entries = entriesOf(from, archive);
-  const derived = flag(from, 'derived');
-  const convergent = flag(from, 'convergent_encryption');
+  const { keySize, ...settings } = settingsOf(from);
+  const { derived, convergent } = settings;
   const key: Key = {
-    ...blankKey({ name: name || text(from, 'name'), type, derived, convergent }),
+    ...blankKey({ name: settings.name, type, derived, convergent }),
+    ...settings,
+    name: name || settings.name,
     kdf: derived && integerField(from, 'kdf') === 0 ? 'counter' : 'hkdf',
-    convergentVersion: convergent ? integerField(from, 'convergent_version') || 1 : 0,
-    exportable: flag(from, 'exportable'),
-    allowPlaintextBackup: flag(from, 'allow_plaintext_backup'),
-    deletionAllowed: flag(from, 'deletion_allowed'),
-    latestVersion:
-      integerField(from, 'latest_version') || [...entries.keys()].reduce((a, b) => Math.max(a, b), 0),
-    minAvailableVersion: integerField(from, 'min_available_version'),
-    minDecryptionVersion: integerField(from, 'min_decryption_version') || 1,
-    minEncryptionVersion: integerField(from, 'min_encryption_version'),
-    autoRotatePeriodMs: Math.trunc(integerField(from, 'auto_rotate_period') / Number(NS_PER_MS)),
-    ...(type === 'hmac' && { keySize: integerField(from, 'key_size') }),
-    imported: flag(from, 'Imported'),
-    allowImportedRotation: flag(from, 'AllowImportedKeyRotation'),
+    convergentVersion: convergent ? settings.convergentVersion || 1 : 0,
+    latestVersion: settings.latestVersion || [...entries.keys()].reduce((a, b) => Math.max(a, b), 0),
+    minDecryptionVersion: settings.minDecryptionVersion || 1,
+    autoRotatePeriodMs: Math.trunc(settings.autoRotatePeriodMs / Number(NS_PER_MS)),
+    ...(type === 'hmac' && { keySize }),
     ...eventOf(from, 'backup_info', 'backupInfo'),
   };
   checkNumbers(key, versionsMax);
@@ -198,6 +191,15 @@ export function* fromVault(
   const versions = yield* converting(availableEntries, (entry) => versionOf(env, key, entry));
   if (!versions.has(key.latestVersion)) throw unreadable('its latest version is missing');
   return { key, versions };
+}
+
+/** Reads the fields of the table as they are, so the period is in ns. */
+function settingsOf(policy: Json): Values<typeof KEY_FIELDS> {
+  const values = eachVaultRow(KEY_FIELDS).map(([stored, name, { type }]) => {
+    const read = type === 'bool' ? flag : type === 'string' ? text : integerField;
+    return [stored, read(policy, name)];
+  });
+  return Object.fromEntries(values);
 }
 
 /** `operator import` adds `migrated` to a backup: the key then shows the source's last restore, not this one. */

@@ -14,6 +14,7 @@ import {
   RETIRED,
   type RetiredKeys,
   STATIC_KEYS,
+  STATIC_ROLE_FIELDS,
   STATIC_ROLES,
   type StaticRole,
 } from '../../../backends/engines/aws/static-role.ts';
@@ -136,18 +137,12 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
       'loss',
       'its access key is exported, but will not be rotated: Vault Community does not support assume_role_arn',
     );
-  item.put(
-    path,
-    fieldsOf(role, {
-      username: (username) => ({ name: item.name, username }),
-      userId: 'id',
-      periodMs: asDuration('rotation_period'),
-      assumeRoleArn: 'assume_role_arn',
-      sessionName: 'assume_role_session_name',
-      externalId: 'external_id',
-      priorKeyIds: { omitted: 'a rotation of the target deletes the older of two keys' },
-    }),
-  );
+  const fields = fieldsOf(role, {
+    ...decisionsOf(STATIC_ROLE_FIELDS),
+    userId: 'id',
+    priorKeyIds: { omitted: 'a rotation of the target deletes the older of two keys' },
+  });
+  item.put(path, { name: item.name, ...fields });
   item.put(
     credentials,
     fieldsOf(key, {

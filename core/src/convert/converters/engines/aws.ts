@@ -12,6 +12,7 @@ import { UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
 import { getRole, mfaError, putRole, ROLE_FIELDS, type Role } from '../../../backends/engines/aws/role.ts';
 import {
   STATIC_KEYS,
+  STATIC_ROLE_FIELDS,
   STATIC_ROLES,
   type StaticKey,
   type StaticRole,
@@ -108,15 +109,8 @@ async function storeRole(item: Item, role: Role, hasOnePath: boolean): Promise<v
 async function convertStaticRole(item: Item): Promise<void> {
   await mustHaveAccount(item);
   const stored = item.stored().ignore('name');
-  const role: StaticRole = {
-    username: stored.text('username'),
-    userId: stored.text('id'),
-    periodMs: stored.ms('rotation_period'),
-    assumeRoleArn: stored.text('assume_role_arn'),
-    sessionName: stored.text('assume_role_session_name'),
-    externalId: stored.text('external_id'),
-    priorKeyIds: [],
-  };
+  const { username, ...settings } = entryOf(STATIC_ROLE_FIELDS, stored);
+  const role: StaticRole = { username, userId: stored.text('id'), ...settings, priorKeyIds: [] };
   putJson(item.view, STATIC_ROLES + item.name, role);
   // The engine creates the first key of a role that has none.
   const held = await storedAt(item, `static-creds/${item.name}`);

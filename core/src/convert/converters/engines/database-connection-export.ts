@@ -4,15 +4,15 @@
  */
 import { CONNECTION_DETAILS } from '@holdfast/api/endpoints/database';
 import {
+  CONNECTION_FIELDS,
   type Connection,
-  type Details,
   dialectOf,
   pluginOfConnection,
 } from '../../../backends/engines/database/connection.ts';
 import { settingsOf } from '../../../backends/engines/database/external/settings.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, omitted, sameNames } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
 import { mustRunOnTarget } from '../system/plugins-export.ts';
@@ -43,28 +43,22 @@ export async function exportConnection(item: ExportItem): Promise<void> {
   };
   const changed = Object.entries(changes).flatMap(([field, value]) => (value === own[field] ? [] : field));
   const connection_details: Json = { ...own, ...changes };
-  const inDetails = { omitted: 'in connection_details' };
-  item.put(
-    path,
-    fieldsOf(connection, {
-      name: { omitted: 'in the key' },
-      plugin: () => ({ plugin_name, plugin_version }),
-      external: inDetails,
-      shownDetails: inDetails,
-      details: () => ({ connection_details }),
-      allowedRoles: 'allowed_roles',
-      // Without a login, the target would take the former password for valid, and discard the intent.
-      verifies: (verifies) => ({ verify_connection: verifies || pending !== undefined }),
-      passwordPolicy: 'password_policy',
-      rotationStatements: (statements) => ({
-        root_credentials_rotate_statements: sqlFor(connection, statements),
-      }),
-      schedule: { omitted: 'reported below' },
-      isScheduleDisabled: { omitted: 'reported below' },
-      skipsImportRotation: { omitted: 'reported below' },
-      limits: { omitted: 'a copy of the TTLs of the mount' },
-    }),
-  );
+  const exported: Connection = {
+    ...connection,
+    // Without a login, the target would take the former password for valid, and discard the intent.
+    verifies: connection.verifies || pending !== undefined,
+    rotationStatements: sqlFor(connection, connection.rotationStatements),
+  };
+  const fields = fieldsOf(exported, {
+    ...decisionsOf(CONNECTION_FIELDS),
+    name: { omitted: 'in the key' },
+    plugin: () => ({ plugin_name, plugin_version }),
+    details: () => ({ connection_details }),
+    ...omitted('in connection_details', 'external', 'shownDetails'),
+    ...omitted('reported below', 'schedule', 'isScheduleDisabled', 'skipsImportRotation'),
+    limits: { omitted: 'a copy of the TTLs of the mount' },
+  });
+  item.put(path, fields);
   if (pending !== undefined) {
     const login = { ConnectionName: name, UserName: connection_details['username'] };
     putIntent(item, 'rotateRootWALKey', { ...login, NewPassword: pending, OldPassword: current });
@@ -86,9 +80,9 @@ export async function exportConnection(item: ExportItem): Promise<void> {
       ...ROTATION_FIELDS,
       ...['skip_static_role_import_rotation', 'plugin_name', 'plugin_version', 'running_plugin_version'],
       ...(pending === undefined ? [] : ['verify_connection']),
-      ...(sqlFor(connection, connection.rotationStatements) === connection.rotationStatements
+      ...(exported.rotationStatements === connection.rotationStatements
         ? []
-        : ['root_credentials_rotate_statements']),
+        : [CONNECTION_FIELDS.rotationStatements.vault]),
       // Each product hides a password in a URL in its own way.
       ...(details.connection_url?.includes('{{password}}') ? [] : ['connection_url']),
     ],
@@ -113,38 +107,28 @@ async function pluginOf(
 function detailsOf(connection: Connection): Json {
   if (connection.external) return settingsOf(connection);
   const { details, shownDetails } = connection;
-  const given = (name: keyof Details) => (value: unknown) =>
-    value === undefined ? {} : { [name]: typeof value === 'string' ? value : (shownDetails[name] ?? value) };
   const undeclared = Object.entries(shownDetails).filter(
     ([name]) => !Object.hasOwn(CONNECTION_DETAILS, name.toLowerCase()) && !GO_ONLY_SETTINGS.test(name),
   );
-  return {
-    ...Object.fromEntries(undeclared),
-    ...fieldsOf(details, {
-      connection_url: given('connection_url'),
-      host: given('host'),
-      port: given('port'),
-      username: given('username'),
-      username_template: given('username_template'),
-      password_authentication: given('password_authentication'),
-      self_managed: given('self_managed'),
-      tls: given('tls'),
-      insecure_tls: given('insecure_tls'),
-      ca_cert: given('ca_cert'),
-      tls_ca: given('tls_ca'),
-      tls_certificate: given('tls_certificate'),
-      private_key: given('private_key'),
-      tls_certificate_key: given('tls_certificate_key'),
-      tls_server_name: given('tls_server_name'),
-      tls_skip_verify: given('tls_skip_verify'),
-      max_open_connections: given('max_open_connections'),
-      max_idle_connections: given('max_idle_connections'),
-      max_connection_lifetime: (ms) => given('max_connection_lifetime')(ms === undefined ? ms : ms / 1000),
-      disable_escaping: given('disable_escaping'),
-      auth_type: { omitted: 'Holdfast accepts only the default' },
-      service_account_json: { omitted: 'Holdfast does not use it' },
-    }),
-  };
+  const fields = fieldsOf(details, {
+    ...sameNames('connection_url', 'host', 'port', 'username', 'username_template'),
+    ...sameNames('password_authentication', 'self_managed', 'tls', 'insecure_tls', 'ca_cert', 'tls_ca'),
+    ...sameNames(
+      'tls_certificate',
+      'private_key',
+      'tls_certificate_key',
+      'tls_server_name',
+      'tls_skip_verify',
+    ),
+    ...sameNames('max_open_connections', 'max_idle_connections', 'disable_escaping'),
+    max_connection_lifetime: (ms) => ({ max_connection_lifetime: ms && ms / 1000 }),
+    auth_type: { omitted: 'Holdfast accepts only the default' },
+    service_account_json: { omitted: 'Holdfast does not use it' },
+  });
+  const given = Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => [name, typeof value === 'string' ? value : (shownDetails[name] ?? value)]);
+  return Object.fromEntries([...undeclared, ...given]);
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   accountOf,
   ROLE_FIELDS,
   type Role,
+  STATIC_ROLE_FIELDS,
   type StaticRole,
 } from '../../../backends/engines/database/role.ts';
 import { isPrivateKey } from '../../../backends/engines/database/rsa-key.ts';
@@ -107,12 +108,11 @@ export async function exportStaticRole(item: ExportItem): Promise<void> {
     `static-role/${name}`,
     fieldsOf(role, {
       name: 'name',
-      connection: 'db_name',
+      ...decisionsOf(STATIC_ROLE_FIELDS),
       credential: credentialFields,
       username: () => ({ static_account: { username, ...credential, ...fields } }),
       statements: () => ({ statements: { rotation } }),
       schedule: { omitted: 'in static_account' },
-      skipsImportRotation: 'skip_import_rotation',
     }),
   );
   if (pending !== undefined && !isRoot && !isSelfManaged && !isPrivateKey(pending)) {

@@ -13,6 +13,7 @@ import { getPassword, putPassword } from '../../../backends/accounts/password.ts
 import { cronDate } from '../../../backends/accounts/schedule.ts';
 import { ensureSeed, SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import {
+  CONNECTION_FIELDS,
   type Connection,
   dialectOf,
   getConnection,
@@ -30,6 +31,7 @@ import {
   ROLE_FIELDS,
   ROLES,
   type Role,
+  STATIC_ROLE_FIELDS,
   STATIC_ROLES,
   type StaticRole,
 } from '../../../backends/engines/database/role.ts';
@@ -102,7 +104,6 @@ async function convertBuiltIn(item: Item, stored: Stored, plugin: string): Promi
     ...rotationFields(stored),
     plugin_name: plugin,
     plugin_version: WAS_BUILT_IN,
-    skip_static_role_import_rotation: stored.flag('skip_static_role_import_rotation'),
     verify_connection: false,
   });
   const written = await needConnection(view, name);
@@ -112,7 +113,8 @@ async function convertBuiltIn(item: Item, stored: Stored, plugin: string): Promi
   putConnection(view, {
     ...written,
     shownDetails: Object.fromEntries(shown),
-    ...rulesOf(stored),
+    ...entryOf(CONNECTION_FIELDS, stored),
+    schedule: written.schedule,
   });
 }
 
@@ -135,15 +137,13 @@ async function convertExternal(item: Item, stored: Stored, version: string): Pro
     plugin: stored.text('plugin_name'),
     details,
     shownDetails: fields,
-    ...rulesOf(stored),
+    ...entryOf(CONNECTION_FIELDS, stored),
     schedule: {
       periodMs: stored.ms('rotation_period'),
       cron,
       windowMs: stored.ms('rotation_window'),
       since: now,
     },
-    isScheduleDisabled: stored.flag('disable_automated_rotation'),
-    skipsImportRotation: stored.flag('skip_static_role_import_rotation'),
     limits: { defaultTtlMs: config.defaultLeaseTtlMs, maxTtlMs: config.maxLeaseTtlMs },
   };
   await item.useFeature('plugins');
@@ -156,15 +156,6 @@ async function convertExternal(item: Item, stored: Stored, version: string): Pro
     isRotated: false,
     epoch: SOURCE_EPOCH,
   });
-}
-
-function rulesOf(stored: Stored) {
-  return {
-    allowedRoles: stored.texts('allowed_roles'),
-    verifies: stored.flag('verify_connection'),
-    passwordPolicy: stored.text('password_policy'),
-    rotationStatements: stored.texts('root_credentials_rotate_statements'),
-  };
 }
 
 function keyIn(stored: Stored, field: string): string {
@@ -240,14 +231,19 @@ async function convertStaticRole(item: Item): Promise<void> {
   const stored = item.stored().ignore('name');
   const account = stored.object('static_account');
   const { schedule, password } = await rotationOf(item, account);
-  const role: StaticRole = {
-    name,
-    connection: stored.text('db_name'),
-    credential: credentialOf(item, stored),
+  const credential = credentialOf(item, stored);
+  const { connection, username, statements, skipsImportRotation } = entryOf(STATIC_ROLE_FIELDS, stored, {
     username: account.text('username'),
     statements: stored.object('statements').texts('rotation'),
+  });
+  const role: StaticRole = {
+    name,
+    connection,
+    credential,
+    username,
+    statements,
     schedule,
-    skipsImportRotation: stored.flag('skip_import_rotation'),
+    skipsImportRotation,
   };
   checkStaticCredential(role, await getConnection(view, role.connection));
   const first = account.text('self_managed_password');

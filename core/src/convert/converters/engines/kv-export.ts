@@ -8,14 +8,14 @@ import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
 import { upgradedHistory, type Version } from '../../../backends/engines/kv-v2/history.ts';
 import type { HistoryWithLastChange } from '../../../backends/engines/kv-v2/last-change.ts';
 import { METADATA as HISTORIES, versionKey } from '../../../backends/engines/kv-v2/secrets.ts';
-import type { Settings } from '../../../backends/engines/kv-v2/settings.ts';
+import { SETTINGS_FIELDS, type Settings } from '../../../backends/engines/kv-v2/settings.ts';
 import { asMigrated, type Migrated } from '../../../base/as-migrated.ts';
 import type { Bytes } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { fieldsOf, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
 import { encodeMessage, pairMessages, TIME, timeMessage } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { AUTHOR, CONFIG, cleaned, DOCUMENT, METADATA, UPGRADE, version1Path } from './kv.ts';
@@ -34,10 +34,6 @@ const DATED_DOCUMENT = { ...DOCUMENT, createdTime: [DOCUMENT.createdTime[0], () 
 const STORAGE_KEY_BYTES_MAX = 32_768;
 /** A version that is deleted by age within this time may read differently on the two servers. */
 const VERIFICATION_MS_MAX = 24 * 3_600_000;
-
-const WITHOUT_METADATA_CAS = refused(
-  'only OpenBao enforces metadata_cas_required; set it to false before the export',
-);
 
 const VERSION_1: readonly ExportSection[] = [
   { keys: V1_PREFIX, path: version1Path, export: exportDocument, ifLeftOut: 'nothing', isIndependent: true },
@@ -87,9 +83,7 @@ function checkPath(path: string): void {
 
 async function exportConfig(item: ExportItem): Promise<void> {
   const config = fieldsOf(item.json<Settings>(), {
-    maxVersions: 'maxVersions',
-    casRequired: 'casRequired',
-    metadataCasRequired: metadataCasOf(item),
+    ...settingsDecisions(item),
     deleteVersionAfterMs: (ms) =>
       ms === 0 ? {} : { deleteVersionAfter: { seconds: BigInt(ms < 0 ? -1 : Math.ceil(ms / 1000)) } },
   });
@@ -97,8 +91,11 @@ async function exportConfig(item: ExportItem): Promise<void> {
   item.verify('config');
 }
 
-function metadataCasOf({ target }: ExportItem) {
-  return target.product === 'openbao' ? 'metadataCasRequired' : WITHOUT_METADATA_CAS;
+function settingsDecisions({ target }: ExportItem) {
+  const metadataCasRequired = refused(
+    'only OpenBao enforces metadata_cas_required; set it to false before the export',
+  );
+  return { ...decisionsOf(SETTINGS_FIELDS), ...(target.product !== 'openbao' && { metadataCasRequired }) };
 }
 
 /** Exports a secret that has not been written since its mount was upgraded to versions. */
@@ -172,13 +169,11 @@ function metadataOf(item: ExportItem, history: HistoryWithLastChange): Json {
     oldestVersion: 'oldestVersion',
     createdTime: (ms) => ({ createdTime: timestampOf(history, 'createdTime', ms) }),
     updatedTime: (ms) => ({ updatedTime: timestampOf(history, 'updatedTime', ms) }),
-    maxVersions: 'maxVersions',
-    casRequired: 'casRequired',
+    ...settingsDecisions(item),
     // Holdfast ignores a negative one, whereas the target would delete each new version at once.
     deleteVersionAfterMs: (ms) => (ms > 0 ? { deleteVersionAfter: timeMessage(ms) } : {}),
     customMetadata: (pairs) => ({ customMetadata: pairMessages(pairs) }),
     asMigrated: () => ({ lastUpdatedBy: authorOf(item, history, 'updatedBy', history.updatedTime) }),
-    metadataCasRequired: metadataCasOf(item),
     metadataVersion:
       item.target.product === 'openbao' ? 'currentMetadataVersion' : { omitted: 'Vault does not count them' },
     lastChange: { omitted: 'events are derived from it' },

@@ -9,14 +9,16 @@ import { encodeDocument, readDocument } from '../../../backends/engines/document
 import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
 import { type History, upgradedHistory, type Version } from '../../../backends/engines/kv-v2/history.ts';
 import { importSecret, migratedHistory, migratedVersion } from '../../../backends/engines/kv-v2/import.ts';
+import { SETTINGS_FIELDS } from '../../../backends/engines/kv-v2/settings.ts';
 import { type Bytes, text, toHex, utf8 } from '../../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
+import { requestOf } from '../../contract/fields.ts';
 import { messageOf, msOf, PAIR, pairsOf, TIME, timeOf, timeTextOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
-import { jsonOf } from '../../source/stored.ts';
+import { jsonOf, Stored } from '../../source/stored.ts';
 
 /** The fields from 400 on are OpenBao's. */
 export const CONFIG = {
@@ -119,11 +121,8 @@ function version2(root: string): readonly Section[] {
 async function convertConfig(item: Item): Promise<void> {
   const config = messageOf(CONFIG, item.value);
   await item.write('config', {
-    max_versions: config.maxVersions,
-    cas_required: config.casRequired,
-    ...((config.metadataCasRequired || item.product !== 'vault') && {
-      metadata_cas_required: config.metadataCasRequired,
-    }),
+    ...requestOf(SETTINGS_FIELDS, new Stored(config)),
+    ...(item.product === 'vault' && !config.metadataCasRequired && { metadata_cas_required: undefined }),
     delete_version_after: Math.ceil(msOf(config.deleteVersionAfter) / 1000),
   });
 }

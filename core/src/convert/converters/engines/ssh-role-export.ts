@@ -4,7 +4,14 @@
  */
 import { DEFAULT_REF, findIssuer, getIssuers, type Issuers } from '../../../backends/engines/ssh/issuer.ts';
 import type { Options } from '../../../backends/engines/ssh/openssh/certificate.ts';
-import { type CaRole, itemsOf, type OtpRole, type Role } from '../../../backends/engines/ssh/role.ts';
+import {
+  CA_FIELDS,
+  type CaRole,
+  itemsOf,
+  OTP_FIELDS,
+  type OtpRole,
+  type Role,
+} from '../../../backends/engines/ssh/role.ts';
 import { withFlags } from '../../../backends/engines/ssh/terms.ts';
 import { addressBytes } from '../../../base/cidr.ts';
 import { lowerUuid } from '../../../base/ids.ts';
@@ -12,7 +19,7 @@ import { Refusal } from '../../../base/refusal.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem } from '../../contract/exporter.ts';
-import { durationOf, fieldsOf, sameNames } from '../../contract/fields.ts';
+import { decisionsOf, durationOf, fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 
 /** The target upgrades a role of an earlier version. */
@@ -46,7 +53,7 @@ export async function exportRole(item: ExportItem): Promise<void> {
 
 function otpFieldsOf(role: OtpRole): Json {
   return fieldsOf(role, {
-    ...sameNames('key_type', 'default_user', 'allowed_users', 'port'),
+    ...decisionsOf(OTP_FIELDS),
     cidr_list: (list) => ({ cidr_list: rangesOf(list) }),
     exclude_cidr_list: (list) => ({ exclude_cidr_list: rangesOf(list) }),
   });
@@ -54,12 +61,7 @@ function otpFieldsOf(role: OtpRole): Json {
 
 function caFieldsOf(item: ExportItem, role: CaRole, issuers: Issuers): Json {
   return fieldsOf(role, {
-    ...sameNames('key_type', 'algorithm_signer', 'key_id_format', 'allow_user_key_ids'),
-    ...sameNames('allow_host_certificates', 'allow_bare_domains', 'allow_subdomains'),
-    ...sameNames('allow_user_certificates', 'allowed_users', 'allowed_users_template'),
-    ...sameNames('allowed_domains', 'allowed_domains_template'),
-    allowed_user_key_lengths: 'allowed_user_key_types_lengths',
-    ...sameNames('default_user', 'default_user_template', 'default_extensions_template'),
+    ...decisionsOf(CA_FIELDS),
     allowed_critical_options: (list) => ({ allowed_critical_options: namesOf(list) }),
     allowed_extensions: (list) => ({ allowed_extensions: namesOf(list) }),
     default_critical_options: (options) => ({ default_critical_options: flagsOf(options) }),

@@ -6,7 +6,7 @@
 import { submittedKeyPair } from '../../../backends/engines/ssh/authority.ts';
 import { getIssuers, putIssuers, withIssuer } from '../../../backends/engines/ssh/issuer.ts';
 import { entryOf, type Password } from '../../../backends/engines/ssh/otp.ts';
-import { getRole, ZERO_ADDRESS } from '../../../backends/engines/ssh/role.ts';
+import { CA_FIELDS, getRole, ZERO_ADDRESS } from '../../../backends/engines/ssh/role.ts';
 import { EMPTY, text } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
@@ -87,7 +87,7 @@ async function roleFields(stored: Stored, item: Item): Promise<Json> {
   const backdated = stored.seconds('not_before_duration');
   dropSwitches(item, stored, `roles/${item.name}`, 'allow_wildcards_in_identity_templates');
   const fields: Json = {
-    allowed_user_key_lengths: stored.raw('allowed_user_key_types_lengths') ?? oldLengths ?? {},
+    allowed_user_key_lengths: stored.raw(CA_FIELDS.allowed_user_key_lengths.vault) ?? oldLengths ?? {},
     algorithm_signer: stored.text('algorithm_signer') || (signsWithSha1 ? 'ssh-rsa' : ''),
     not_before_duration: version < 3 ? 30 : backdated,
     ttl: stored.text('ttl') || 0,

@@ -6,6 +6,7 @@ import type { Cache } from '../../../backends/engines/transit/cache-config.ts';
 import type { Config } from '../../../backends/engines/transit/config-keys.ts';
 import { blankKey } from '../../../backends/engines/transit/create.ts';
 import {
+  KEY_FIELDS,
   KEYS,
   type Key,
   type KeyVersion,
@@ -17,7 +18,7 @@ import type { WrappingKey } from '../../../backends/engines/transit/wrapping-key
 import { toBase64 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf, omitted, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, omitted, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { entrySection } from '../entry-section.ts';
 import { CONVERGENT_VERSION, putKeyPolicy } from './key-policy-export.ts';
@@ -67,6 +68,7 @@ function wouldChangeKdf({ target }: ExportItem, key: Key): boolean {
 function policyOf(item: ExportItem, key: Key): Json {
   const { product } = item.target;
   return fieldsOf(key, {
+    ...decisionsOf(KEY_FIELDS),
     type(type) {
       const number = TYPES[product].indexOf(type);
       if (number >= 0) return { type: number };
@@ -80,7 +82,6 @@ function policyOf(item: ExportItem, key: Key): Json {
         : refused(
             'only OpenBao has soft deletion, so the key would be usable again; restore it or delete it',
           ),
-    autoRotatePeriodMs: asDuration('auto_rotate_period'),
     imported() {
       if (!wouldChangeKdf(item, key)) return {};
       if (!key.allowImportedRotation)
@@ -93,10 +94,7 @@ function policyOf(item: ExportItem, key: Key): Json {
       );
       return { Imported: false };
     },
-    ...omitted(AS_IN_BACKUP, 'name', 'derived', 'kdf', 'convergent', 'convergentVersion', 'exportable'),
-    ...omitted(AS_IN_BACKUP, 'allowPlaintextBackup', 'deletionAllowed', 'latestVersion'),
-    ...omitted(AS_IN_BACKUP, 'minAvailableVersion', 'minDecryptionVersion', 'minEncryptionVersion'),
-    ...omitted(AS_IN_BACKUP, 'keySize', 'allowImportedRotation', 'backupInfo', 'restoreInfo'),
+    ...omitted(AS_IN_BACKUP, 'kdf', 'backupInfo', 'restoreInfo'),
   });
 }
 

@@ -4,7 +4,13 @@
  */
 
 import { CACHE_SIZE_MIN } from '../../../backends/engines/transit/cache-config.ts';
-import { keyName, putKey, putVersion, VERSIONS_MAX } from '../../../backends/engines/transit/key.ts';
+import {
+  KEY_FIELDS,
+  keyName,
+  putKey,
+  putVersion,
+  VERSIONS_MAX,
+} from '../../../backends/engines/transit/key.ts';
 import { HMAC_KEY_BYTES_MIN, type KeyType } from '../../../backends/engines/transit/key-type.ts';
 import { fromVault } from '../../../backends/engines/transit/vault-policy.ts';
 import { putWrappingKey } from '../../../backends/engines/transit/wrapping-key.ts';
@@ -12,6 +18,7 @@ import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, text, toBase64 } from '../../../base/bytes.ts';
 import { readJsonExact } from '../../../base/json.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
+import { eachVaultRow } from '../../../model/logical/field-table.ts';
 import type { Converter, Item, Product } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { Stored } from '../../source/stored.ts';
@@ -37,23 +44,7 @@ export const TYPES: Readonly<Record<Product, readonly (KeyType | undefined)[]>> 
 };
 
 /** What `fromVault` takes as it is stored. */
-const SETTINGS = [
-  'key_size',
-  'derived',
-  'kdf',
-  'convergent_encryption',
-  'convergent_version',
-  'exportable',
-  'allow_plaintext_backup',
-  'deletion_allowed',
-  'latest_version',
-  'min_decryption_version',
-  'min_encryption_version',
-  'auto_rotate_period',
-  'Imported',
-  'AllowImportedKeyRotation',
-  'backup_info',
-];
+const SETTINGS = [...eachVaultRow(KEY_FIELDS).map(([, name]) => name), 'kdf', 'backup_info'];
 
 export const WRAPPING_KEY = 'import/wrapping-key';
 

@@ -10,6 +10,7 @@ import { isWithin, namespaceId, namespacePath, sameNamespace } from '../../../ba
 import { entityOfToken } from '../../../model/identity/entity.ts';
 import { ENFORCEMENTS, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import {
+  METHOD_FIELDS,
   METHODS,
   type MfaMethod,
   type NamespacedMethod,
@@ -20,7 +21,7 @@ import { getSecret, type MfaSecret, SECRETS, secretKey } from '../../../model/id
 import type { Json } from '../../../model/logical/request.ts';
 import { publicType } from '../../../model/mounts/mount.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { type Decisions, fieldsOf } from '../../contract/fields.ts';
+import { type Decisions, decisionsOf, fieldsOf, sameNames } from '../../contract/fields.ts';
 import { encodeMessage } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { MFA_ENFORCEMENTS, MFA_METHODS } from '../system/login-mfa.ts';
@@ -79,12 +80,8 @@ async function exportMethod(item: ExportItem): Promise<void> {
     );
   const { id, name, ...totp } = fieldsOf(method, {
     ...TOTP_DECISIONS,
-    id: 'id',
-    name: 'name',
-    issuer: 'issuer',
-    keyBytes: 'keyBytes',
-    qrPixels: 'qrPixels',
-    attemptsMax: 'attemptsMax',
+    ...decisionsOf(METHOD_FIELDS),
+    ...sameNames('id', 'name'),
     selfEnrollment: { omitted: 'without it, the target refuses a user who has no secret' },
   });
   if (method.selfEnrollment)

@@ -6,20 +6,25 @@ import { CONFIG_KEY, type Config } from '../../../backends/engines/identity/oidc
 import {
   DEFAULT_KEY_NAME,
   getNamedKey,
+  KEY_FIELDS,
   KEYS,
   type KeyPair,
   type NamedKey,
 } from '../../../backends/engines/identity/oidc/named-key.ts';
 import {
   ALLOW_ALL,
+  ASSIGNMENT_FIELDS,
   type Assignment,
   assignments,
+  CLIENT_FIELDS,
   type Client,
   clients,
   DEFAULT_PROVIDER,
+  PROVIDER_FIELDS,
   type Provider,
   providers,
   readEach,
+  SCOPE_FIELDS,
   type Scope,
   scopes,
   type Table,
@@ -29,7 +34,7 @@ import { fromBase64 } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { asDuration, decisionsOf, fieldsOf, goTimeOf, sameNames } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { idInTarget } from './names-export.ts';
 import { PROVIDER_KEYS, PUBLIC_CLIENT } from './oidc-provider.ts';
@@ -94,10 +99,7 @@ async function writeKey(item: ExportItem, name: string, key: NamedKey): Promise<
   ];
   for (const { publicKey } of ring) item.put(TOKEN_KEYS.publicKeys + publicKey.kid, publicKey);
   const fields = fieldsOf(key, {
-    algorithm: 'signing_algorithm',
-    rotationPeriodMs: asDuration('rotation_period'),
-    verificationTtlMs: asDuration('verification_ttl'),
-    allowedClientIds: 'allowed_client_ids',
+    ...decisionsOf(KEY_FIELDS),
     pairs: (pairs) => ({
       signing_key: pairs && privateJwk(item, pairs.signing),
       next_signing_key: pairs && privateJwk(item, pairs.next),
@@ -126,16 +128,18 @@ async function writeRole(item: ExportItem, name: string, role: OidcRole): Promis
 }
 
 async function writeAssignment(item: ExportItem, name: string, assignment: Assignment): Promise<void> {
-  const fields = fieldsOf(assignment, {
-    entityIds: (ids) => ({ entity_ids: ids.map((id) => idInTarget(item, id)) }),
-    groupIds: (ids) => ({ group_ids: ids.map((id) => idInTarget(item, id)) }),
-  });
-  item.put(PROVIDER_KEYS.assignments + name, fields);
+  const inTarget = (ids: readonly string[]) => ids.map((id) => idInTarget(item, id));
+  const exported = {
+    ...assignment,
+    entityIds: inTarget(assignment.entityIds),
+    groupIds: inTarget(assignment.groupIds),
+  };
+  item.put(PROVIDER_KEYS.assignments + name, fieldsOf(exported, decisionsOf(ASSIGNMENT_FIELDS)));
   if (item.tx.namespace === undefined) item.verify(`oidc/assignment/${name}`);
 }
 
 async function writeScope(item: ExportItem, name: string, scope: Scope): Promise<void> {
-  item.put(PROVIDER_KEYS.scopes + name, fieldsOf(scope, sameNames('template', 'description')));
+  item.put(PROVIDER_KEYS.scopes + name, fieldsOf(scope, decisionsOf(SCOPE_FIELDS)));
   item.verify(`oidc/scope/${name}`);
 }
 
@@ -144,11 +148,8 @@ async function writeClient(item: ExportItem, name: string, client: Client): Prom
   const fields = fieldsOf(client, {
     id: 'client_id',
     secret: (secret) => ({ type: secret === undefined ? PUBLIC_CLIENT : 0, client_secret: secret ?? '' }),
-    key: 'key',
-    redirectUris: 'redirect_uris',
+    ...decisionsOf(CLIENT_FIELDS),
     assignments: () => ({ assignments: present }),
-    idTokenTtlMs: asDuration('id_token_ttl'),
-    accessTokenTtlMs: asDuration('access_token_ttl'),
   });
   const flows = item.target.product === 'openbao' && { authorization_code: true, client_credentials: false };
   item.put(PROVIDER_KEYS.clients + name, {
@@ -162,11 +163,7 @@ async function writeClient(item: ExportItem, name: string, client: Client): Prom
 
 async function writeProvider(item: ExportItem, name: string, provider: Provider): Promise<void> {
   const present = await exportedAmong(item, 'scope', scopes, provider.scopes);
-  const fields = fieldsOf(provider, {
-    issuer: 'issuer',
-    allowedClientIds: 'allowed_client_ids',
-    scopes: () => ({ scopes_supported: present }),
-  });
+  const fields = fieldsOf({ ...provider, scopes: present }, decisionsOf(PROVIDER_FIELDS));
   item.put(PROVIDER_KEYS.providers + name, fields);
   if (present.length === provider.scopes.length)
     item.verify(`oidc/provider/${name}`, { except: provider.issuer === '' ? ['issuer'] : [] });

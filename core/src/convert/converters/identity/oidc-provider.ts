@@ -2,19 +2,24 @@
  * Converts the OIDC provider from Vault or OpenBao. References are not checked: one to a deleted entity, or to an excluded
  * assignment or scope, grants nothing.
  */
+
 import {
   ALLOW_ALL,
-  type Assignment,
+  ASSIGNMENT_FIELDS,
   assignments,
+  CLIENT_FIELDS,
   DEFAULT_PROVIDER,
+  PROVIDER_FIELDS,
   type Provider,
   providers,
   replaceClient,
-  type Scope,
+  SCOPE_FIELDS,
   scopes,
 } from '../../../backends/engines/identity/oidc/provider/entries.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Item, Section } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { keyNameOf } from './oidc-tokens.ts';
 
@@ -37,18 +42,11 @@ export const OIDC_PROVIDER_SECTIONS: readonly Section[] = [
 export const PUBLIC_CLIENT = 1;
 
 async function convertAssignment(item: Item): Promise<void> {
-  const stored = item.stored();
-  const assignment: Assignment = {
-    entityIds: stored.texts('entity_ids'),
-    groupIds: stored.texts('group_ids'),
-  };
-  putJson(item.tx, assignments.prefix + item.name, assignment);
+  putJson(item.tx, assignments.prefix + item.name, entryOf(ASSIGNMENT_FIELDS, item.stored()));
 }
 
 async function convertScope(item: Item): Promise<void> {
-  const stored = item.stored();
-  const scope: Scope = { template: stored.text('template'), description: stored.text('description') };
-  putJson(item.tx, scopes.prefix + item.name, scope);
+  putJson(item.tx, scopes.prefix + item.name, entryOf(SCOPE_FIELDS, item.stored()));
 }
 
 async function convertClient(item: Item): Promise<void> {
@@ -65,24 +63,15 @@ async function convertClient(item: Item): Promise<void> {
   await replaceClient(item.tx, item.name, {
     id: stored.text('client_id'),
     ...(!isPublic && { secret }),
-    key: await keyNameOf(item, stored),
-    redirectUris: stored.texts('redirect_uris'),
-    assignments: stored.texts('assignments'),
-    idTokenTtlMs: stored.ms('id_token_ttl'),
-    accessTokenTtlMs: stored.ms('access_token_ttl'),
+    ...entryOf(CLIENT_FIELDS, stored, { key: await keyNameOf(item, stored) }),
   });
 }
 
 async function convertProvider(item: Item): Promise<void> {
   const put = (provider: Provider) => putJson(item.tx, providers.prefix + item.name, provider);
-  const isConverted = await item.part(`oidc/provider/${item.name}`, async () => {
-    const stored = item.stored();
-    put({
-      issuer: stored.text('issuer'),
-      allowedClientIds: stored.texts('allowed_client_ids'),
-      scopes: stored.texts('scopes_supported'),
-    });
-  });
+  const isConverted = await item.part(`oidc/provider/${item.name}`, async () =>
+    put(entryOf(PROVIDER_FIELDS, item.stored())),
+  );
   // Without an entry it would allow every client.
-  if (!isConverted && item.name === DEFAULT_PROVIDER) put({ issuer: '', allowedClientIds: [], scopes: [] });
+  if (!isConverted && item.name === DEFAULT_PROVIDER) put(defaultsOf(PROVIDER_FIELDS));
 }

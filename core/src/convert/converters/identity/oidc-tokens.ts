@@ -5,6 +5,7 @@
 import {
   ALGORITHMS,
   type Algorithm,
+  KEY_FIELDS,
   type KeyPair,
   type NamedKey,
   newPair,
@@ -61,26 +62,23 @@ async function convertRole(item: Item): Promise<void> {
 
 async function convertKey(item: Item): Promise<void> {
   const stored = item.stored().ignore('name');
-  const algorithm = algorithmOf(stored.text('signing_algorithm'));
+  const { allowedClientIds, ...settings } = entryOf(KEY_FIELDS, stored);
+  const algorithm = algorithmOf(settings.algorithm);
   const pairs = await pairsOf(item, stored, algorithm);
-  const [nextRotation = 0, verificationTtlMs] = [stored.time('next_rotation'), stored.ms('verification_ttl')];
+  const nextRotation = stored.time('next_rotation') ?? 0;
   const replaced: NamedKey['replaced'][number][] = [];
   for (const listed of stored.objects('key_ring')) {
     // A change of algorithm leaves the former keys without an expiry. None of their tokens outlives this time.
-    const [id, expireTime = nextRotation + verificationTtlMs] = [
-      listed.text('key_id'),
-      listed.time('expire_at'),
-    ];
+    const id = listed.text('key_id');
+    const expireTime = listed.time('expire_at') ?? nextRotation + settings.verificationTtlMs;
     if (id === pairs?.signing.publicKey.kid || id === pairs?.next.publicKey.kid || item.hasPassed(expireTime))
       continue;
     const value = await item.source.get(TOKEN_KEYS.publicKeys + id);
     if (value) replaced.push({ publicKey: readJwk(item, new Stored(jsonOf(value))).publicKey, expireTime });
   }
   putNamedKey(item.tx, item.name, {
-    algorithm,
-    rotationPeriodMs: stored.ms('rotation_period'),
-    verificationTtlMs,
-    allowedClientIds: stored.texts('allowed_client_ids'),
+    ...settings,
+    allowedClientIds,
     ...(pairs && { pairs }),
     replaced,
     nextRotation: pairs ? nextRotation : 0,

@@ -3,15 +3,18 @@
  * `identity/`. `part` converts one API object unless the operator has excluded it; if that fails, it undoes the writes and
  * reports the path.
  */
+
 import { ABSENT_PATHS, findAbsent } from '@holdfast/api/absent';
 import { currentType } from '@holdfast/api/mount-aliases';
 import type { Decoded } from '@holdfast/api/protobuf';
 import { namespaceId, namespaceSuffixOf } from '../../../base/namespace.ts';
 import { enforcementByName, putEnforcement } from '../../../model/identity/mfa/enforcements.ts';
-import { usableMethod } from '../../../model/identity/mfa/methods.ts';
+import { METHOD_FIELDS, usableMethod } from '../../../model/identity/mfa/methods.ts';
 import type { Item, Section } from '../../contract/converter.ts';
+import { requestOf } from '../../contract/fields.ts';
 import { messageOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { Stored } from '../../source/stored.ts';
 import { identityIn } from '../identity/home.ts';
 import { ENFORCEMENT, MFA_METHOD, totpSettingsOf } from '../identity/messages.ts';
 import { TOTP_KEYS } from '../identity/mfa-secrets.ts';
@@ -39,11 +42,7 @@ async function convertMethod(item: Item): Promise<void> {
       id,
       method_name: name,
       ...totpSettingsOf(totp),
-      issuer: totp.issuer,
-      key_size: totp.keyBytes,
-      qr_size: totp.qrPixels,
-      max_validation_attempts: totp.attemptsMax,
-      enable_self_enrollment: totp.selfEnrollment,
+      ...requestOf(METHOD_FIELDS, new Stored(totp)),
     });
   });
 }

@@ -8,6 +8,7 @@ import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { isInheritable } from '../../../model/mounts/quota-index.ts';
 import {
   CONFIG,
+  CONFIG_FIELDS,
   listQuotas,
   type QuotaConfig,
   quotaFolder,
@@ -15,7 +16,7 @@ import {
   type RateLimit,
 } from '../../../model/mounts/quotas.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { asDuration, fieldsOf } from '../../contract/fields.ts';
+import { asDuration, decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { HAS_EXEMPT_PATHS } from './quotas.ts';
 
@@ -49,15 +50,9 @@ async function exportConfig(item: ExportItem): Promise<void> {
   const isVault = item.target.product === 'vault';
   // The target treats these characters as a wildcard and an exception. Here such a path exempts nothing.
   const literal = (paths: readonly string[] = []) => paths.filter((path) => !/^!|\*$/.test(path));
-  item.put(
-    'sys/quotas/config',
-    fieldsOf(config, {
-      exemptPaths: (paths) => ({ rate_limit_exempt_paths: literal(paths) }),
-      absoluteExemptPaths: (paths) => (isVault ? { absolute_rate_limit_exempt_paths: literal(paths) } : {}),
-      isAudited: 'enable_rate_limit_audit_logging',
-      hasHeaders: 'enable_rate_limit_response_headers',
-    }),
-  );
+  const absoluteExemptPaths = isVault ? literal(config.absoluteExemptPaths) : undefined;
+  const exported = { ...config, exemptPaths: literal(config.exemptPaths), absoluteExemptPaths };
+  item.put('sys/quotas/config', fieldsOf(exported, decisionsOf(CONFIG_FIELDS)));
   item.put(HAS_EXEMPT_PATHS, 'true');
   if (!isVault && config.absoluteExemptPaths?.length)
     item.report(

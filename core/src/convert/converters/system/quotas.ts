@@ -2,10 +2,13 @@
  * Converts rate limit quotas from Vault or OpenBao (the source). Its root namespace stores them all, also those for other
  * namespaces.
  */
+
 import { namespacePath } from '../../../base/namespace.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
-import { quotaConfig } from '../../../model/mounts/quotas.ts';
+import { CONFIG_FIELDS, quotaConfig } from '../../../model/mounts/quotas.ts';
 import type { Item, Section } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf } from '../../source/stored.ts';
 
@@ -25,18 +28,12 @@ function pathOf(name: string): string {
 async function convertConfig(item: Item): Promise<void> {
   const stored = item.stored();
   const toggle = await item.source.get(HAS_EXEMPT_PATHS);
-  const [paths, absolute] = [
-    stored.texts('rate_limit_exempt_paths'),
-    stored.texts('absolute_rate_limit_exempt_paths'),
-  ];
-  if ([...paths, ...absolute].some((path) => path.startsWith('!')))
+  const config = entryOf(CONFIG_FIELDS, stored);
+  if ([...config.exemptPaths, ...(config.absoluteExemptPaths ?? [])].some((path) => path.startsWith('!')))
     throw new Unconvertible('Holdfast does not support exceptions ("!") among the exempt paths');
-  await item.write('quotas/config', {
-    ...stored.rest(),
-    rate_limit_exempt_paths:
-      toggle && jsonOf(toggle) === true ? paths : (await quotaConfig(item.tx)).exemptPaths,
-    absolute_rate_limit_exempt_paths: absolute,
-  });
+  const { exemptPaths } = toggle && jsonOf(toggle) === true ? config : await quotaConfig(item.tx);
+  const fields = shownFields(CONFIG_FIELDS, { ...config, exemptPaths });
+  await item.write('quotas/config', { ...fields, ...stored.rest() });
 }
 
 async function convertRateLimit(item: Item): Promise<void> {

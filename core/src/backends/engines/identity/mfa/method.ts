@@ -8,6 +8,7 @@ import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { allEnforcements } from '../../../../model/identity/mfa/enforcements.ts';
 import {
   allMethods,
+  METHOD_FIELDS,
   METHODS,
   type MfaMethod,
   type NamespacedMethod,
@@ -15,6 +16,7 @@ import {
   usableMethod,
 } from '../../../../model/identity/mfa/methods.ts';
 import { type Route, route } from '../../../../model/logical/context.ts';
+import { shownFields, withGiven } from '../../../../model/logical/field-table.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { inAncestors } from '../../../../model/namespaces/lineage.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
@@ -113,14 +115,10 @@ async function list({ tx }: { tx: ReadTx }): Promise<Response> {
 }
 
 function shown(method: NamespacedMethod): Json {
-  const { algorithm, digits, id, issuer, name, skew } = method;
+  const { algorithm, digits, id, name, skew, periodSeconds: period } = method;
   return {
-    ...{ algorithm, digits, id, issuer, name, skew, type: 'totp' },
-    enable_self_enrollment: method.selfEnrollment,
-    key_size: method.keyBytes,
-    max_validation_attempts: method.attemptsMax,
-    period: method.periodSeconds,
-    qr_size: method.qrPixels,
+    ...{ algorithm, digits, id, name, period, skew, type: 'totp' },
+    ...shownFields(METHOD_FIELDS, method),
     ...namespaceFields(method),
   };
 }
@@ -136,21 +134,16 @@ export function totpSettingsOf(given: Pick<Given, 'period' | 'algorithm' | 'digi
 }
 
 function settingsOf(given: Given): Omit<MfaMethod, 'id' | 'name'> {
-  const { issuer = '', key_size: keyBytes, qr_size: qrPixels } = given;
-  const totp = totpSettingsOf(given);
+  const settings = { ...totpSettingsOf(given), ...withGiven(METHOD_FIELDS, undefined, { fields: given }) };
+  const { issuer, keyBytes, qrPixels, attemptsMax } = settings;
   if (keyBytes <= 0) throw badRequest('key_size must be greater than zero');
   if (keyBytes > KEY_BYTES_MAX) throw badRequest(`key_size must be at most ${KEY_BYTES_MAX}`);
   if (qrPixels < 0) throw badRequest('qr_size must not be negative');
   if (issuer === '') throw badRequest('issuer must be set');
-  if (given.max_validation_attempts < 0)
-    throw badRequest('max_validation_attempts must be greater than zero');
+  if (attemptsMax < 0) throw badRequest('max_validation_attempts must be greater than zero');
   for (const name of ['issuer', 'method_name'] as const) {
     if ((given[name] ?? '').length > TEXT_LENGTH_MAX)
       throw badRequest(`${name} is longer than ${TEXT_LENGTH_MAX} characters`);
   }
-  return {
-    ...{ ...totp, issuer, keyBytes, qrPixels },
-    attemptsMax: given.max_validation_attempts || mfaTotpMethods.fields.max_validation_attempts.default,
-    selfEnrollment: given.enable_self_enrollment,
-  };
+  return settings;
 }

@@ -12,18 +12,19 @@ import { badRequest } from '../../../../base/refusal.ts';
 import { type Context, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../model/logical/external-call.ts';
+import { type Entry, shownFields, withGiven } from '../../../../model/logical/field-table.ts';
 import { NO_CONTENT } from '../../../../model/logical/request.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
+import { seconds } from '../../../accounts/schedule.ts';
 import { checkPlainName } from '../name.ts';
 import {
-  ALGORITHMS,
-  type Algorithm,
   bothPairs,
   checkUnused,
   DEFAULT_KEY_NAME,
   deleteNamedKey,
   generatePairs,
   getNamedKey,
+  KEY_FIELDS,
   KEY_USERS,
   listNamedKeys,
   type NamedKey,
@@ -48,15 +49,7 @@ export const oidcKeyRoute = route(
   {
     read: async ({ tx, fields }) => {
       const key = await getNamedKey(tx, fields.name);
-      if (key === undefined) return {};
-      return {
-        data: {
-          algorithm: key.algorithm,
-          allowed_client_ids: key.allowedClientIds,
-          rotation_period: Math.floor(key.rotationPeriodMs / 1000),
-          verification_ttl: Math.floor(key.verificationTtlMs / 1000),
-        },
-      };
+      return key === undefined ? {} : { data: shownFields(KEY_FIELDS, key, seconds) };
     },
     update: withExternalCall({
       prepare: async (call) => {
@@ -115,12 +108,7 @@ async function keyToRotate(tx: ReadTx, name: string): Promise<NamedKey> {
   return key;
 }
 
-type Settings = Pick<NamedKey, 'algorithm' | 'allowedClientIds' | 'rotationPeriodMs' | 'verificationTtlMs'>;
-
-function knownAlgorithm(name: string): Algorithm {
-  if (!Object.hasOwn(ALGORITHMS, name)) throw badRequest(`unknown signing algorithm "${name}"`);
-  return name as Algorithm;
-}
+type Settings = Entry<typeof KEY_FIELDS>;
 
 async function checkTimes(tx: ReadTx, name: string, settings: Settings): Promise<void> {
   const { rotationPeriodMs, verificationTtlMs } = settings;
@@ -146,19 +134,11 @@ async function checkTimes(tx: ReadTx, name: string, settings: Settings): Promise
 }
 
 /** Applies a write to a key's settings. Throws Refusal 400 if they are invalid. */
-async function changeOf({ tx, fields, given }: Context<typeof identityOidcKey>): Promise<{
-  readonly before: NamedKey | undefined;
-  readonly settings: Settings;
-}> {
+async function changeOf(call: Context<typeof identityOidcKey>) {
+  const { tx, fields } = call;
   checkPlainName(fields.name);
   const before = await getNamedKey(tx, fields.name);
-  const kept = (name: string) => (given.has(name) ? undefined : before);
-  const settings: Settings = {
-    algorithm: knownAlgorithm(kept('algorithm')?.algorithm ?? fields.algorithm),
-    allowedClientIds: fields.allowed_client_ids ?? before?.allowedClientIds ?? [],
-    rotationPeriodMs: kept('rotation_period')?.rotationPeriodMs ?? fields.rotation_period,
-    verificationTtlMs: kept('verification_ttl')?.verificationTtlMs ?? fields.verification_ttl,
-  };
+  const settings = withGiven(KEY_FIELDS, before, call);
   await checkTimes(tx, fields.name, settings);
   return { before, settings };
 }

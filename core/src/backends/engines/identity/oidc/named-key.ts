@@ -9,12 +9,14 @@
  * know every key before it signs; a replaced one stays published until its tokens have expired.
  */
 
+import { identityOidcKey } from '@holdfast/api/endpoints/identity-oidc';
 import { toBase64 } from '../../../../base/bytes.ts';
 import type { Requester } from '../../../../base/crypto.ts';
 import { uuid } from '../../../../base/ids.ts';
 import type { Jwk, KeyType, SignatureScheme } from '../../../../base/keys.ts';
 import { badRequest, Fault, Refusal } from '../../../../base/refusal.ts';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
+import { type Entry, rowsOf, SAME } from '../../../../model/logical/field-table.ts';
 import { getFrozenKeys, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 
@@ -42,11 +44,16 @@ export type KeyPair = {
   readonly privateKey: string;
 };
 
-export type NamedKey = {
-  readonly algorithm: Algorithm;
-  readonly rotationPeriodMs: number;
-  readonly verificationTtlMs: number;
-  readonly allowedClientIds: readonly string[];
+const field = rowsOf(identityOidcKey.fields);
+
+export const KEY_FIELDS = {
+  algorithm: field('algorithm', { vault: 'signing_algorithm', parse: knownAlgorithm }),
+  allowedClientIds: field('allowed_client_ids', { vault: SAME }),
+  rotationPeriodMs: field('rotation_period', { vault: SAME }),
+  verificationTtlMs: field('verification_ttl', { vault: SAME }),
+};
+
+export type NamedKey = Entry<typeof KEY_FIELDS> & {
   /** Absent in the key `default` until a role or a client uses it. */
   readonly pairs?: { readonly signing: KeyPair; readonly next: KeyPair };
   /** Former signing keys, which stay published until `expireTime`. */
@@ -233,4 +240,9 @@ export function publicKeys(key: NamedKey, now: number): readonly PublicKey[] {
   if (key.pairs === undefined) return [];
   const live = key.replaced.filter(({ expireTime }) => expireTime > now);
   return [key.pairs.signing.publicKey, key.pairs.next.publicKey, ...live.map(({ publicKey }) => publicKey)];
+}
+
+function knownAlgorithm(name: string): Algorithm {
+  if (!Object.hasOwn(ALGORITHMS, name)) throw badRequest(`unknown signing algorithm "${name}"`);
+  return name as Algorithm;
 }

@@ -1,16 +1,18 @@
 /** identity/oidc/assignment. */
+
 import {
   identityOidcAssignment,
   identityOidcAssignments,
 } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { type Route, route } from '../../../../../model/logical/context.ts';
+import { shownFields, withGiven } from '../../../../../model/logical/field-table.ts';
 import { NO_CONTENT } from '../../../../../model/logical/request.ts';
 import type { TemplateIdentity } from '../../../../../model/policy/template.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../../storage/barrier/store.ts';
 import { checkUnused } from '../named-key.ts';
-import { ALLOW_ALL, type Assignment, asSet, assignments, type Client, clients } from './entries.ts';
+import { ALLOW_ALL, ASSIGNMENT_FIELDS, assignments, type Client, clients } from './entries.ts';
 
 export const assignmentRoutes: readonly Route[] = [
   route(identityOidcAssignments, {
@@ -21,29 +23,21 @@ export const assignmentRoutes: readonly Route[] = [
     {
       read: async ({ tx, fields }) => {
         const found = await assignments.get(tx, fields.name);
-        return found === undefined
-          ? {}
-          : { data: { entity_ids: found.entityIds, group_ids: found.groupIds } };
+        return found === undefined ? {} : { data: shownFields(ASSIGNMENT_FIELDS, found) };
       },
       update: async ({ tx, fields }) => {
         const { name } = fields;
         if (name === ALLOW_ALL) throw badRequest(`modification of assignment "${name}" not allowed`);
         const before = await assignments.get(tx, name);
-        putJson(tx, assignments.prefix + name, {
-          entityIds: ids(fields.entity_ids ?? before?.entityIds),
-          groupIds: ids(fields.group_ids ?? before?.groupIds),
-        } satisfies Assignment);
+        putJson(tx, assignments.prefix + name, withGiven(ASSIGNMENT_FIELDS, before, { fields }));
         return NO_CONTENT;
       },
       delete: async ({ tx, env, fields: { name } }) => {
         if (name === ALLOW_ALL) throw badRequest(`deletion of assignment "${name}" not allowed`);
-        const users = (await clients.all(tx, env)).filter(([, client]) => client.assignments.includes(name));
-        checkUnused(
-          'assignment',
-          name,
-          'client',
-          users.map(([user]) => user),
+        const users = (await clients.all(tx, env)).flatMap(([user, client]) =>
+          client.assignments.includes(name) ? [user] : [],
         );
+        checkUnused('assignment', name, 'client', users);
         tx.delete(assignments.prefix + name);
         return NO_CONTENT;
       },
@@ -66,8 +60,4 @@ export async function isAssigned(
       return true;
   }
   return false;
-}
-
-function ids(given: readonly string[] = []): readonly string[] {
-  return asSet(given.map((id) => id.toLowerCase()));
 }

@@ -8,12 +8,14 @@ import { badRequest } from '../../../../../base/refusal.ts';
 import { type Context, type Handler, type Route, route } from '../../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../../model/logical/external-call.ts';
+import { shownFields, withGiven } from '../../../../../model/logical/field-table.ts';
 import { type Json, NO_CONTENT } from '../../../../../model/logical/request.ts';
+import { seconds } from '../../../../accounts/schedule.ts';
 import { noteClusterAddress } from '../config.ts';
 import { ensurePairs, generatePairs, getNamedKey, lackingPairs, type NamedKey } from '../named-key.ts';
 import {
-  asSet,
   assignments,
+  CLIENT_FIELDS,
   type Client,
   checkReferences,
   clients,
@@ -92,7 +94,6 @@ export function isPublicClient(fields: Fields<typeof identityOidcClient>): boole
 
 async function changedClient({ tx, env, fields, given }: Context<typeof identityOidcClient>) {
   const before = await clients.get(tx, fields.name);
-  const kept = (name: string) => (given.has(name) ? undefined : before);
   const isPublic = isPublicClient(fields);
   if (before !== undefined && given.has('key') && fields.key !== before.key)
     throw badRequest('key modification is not allowed');
@@ -104,10 +105,7 @@ async function changedClient({ tx, env, fields, given }: Context<typeof identity
       key: fields.key,
       ...(!isPublic && { secret: SECRET_PREFIX + base62(env.entropy, SECRET_LENGTH) }),
     }),
-    redirectUris: asSet(fields.redirect_uris ?? before?.redirectUris ?? []),
-    assignments: asSet(fields.assignments ?? before?.assignments ?? []),
-    idTokenTtlMs: kept('id_token_ttl')?.idTokenTtlMs ?? fields.id_token_ttl,
-    accessTokenTtlMs: kept('access_token_ttl')?.accessTokenTtlMs ?? fields.access_token_ttl,
+    ...withGiven(CLIENT_FIELDS, before, { fields, given }),
   };
   return [fields.name, client] as const;
 }
@@ -129,12 +127,8 @@ async function checkedKey(call: Pick<Context, 'tx' | 'env'>, client: Client): Pr
 
 function shown(client: Client): Json {
   return {
-    access_token_ttl: Math.floor(client.accessTokenTtlMs / 1000),
-    assignments: client.assignments,
+    ...shownFields(CLIENT_FIELDS, client, seconds),
     client_id: client.id,
     client_type: client.secret === undefined ? 'public' : 'confidential',
-    id_token_ttl: Math.floor(client.idTokenTtlMs / 1000),
-    key: client.key,
-    redirect_uris: client.redirectUris,
   };
 }

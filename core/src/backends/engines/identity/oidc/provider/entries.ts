@@ -8,37 +8,62 @@
  * nothing. A reference to a scope or an assignment that is gone, as after a put-back, grants nothing.
  */
 
+import {
+  identityOidcAssignment,
+  identityOidcClient,
+  identityOidcProvider,
+  identityOidcScope,
+} from '@holdfast/api/endpoints/identity-oidc-provider';
 import type { Env } from '../../../../../base/env.ts';
 import { isIdentifier } from '../../../../../base/identifier.ts';
 import { PATH_BYTES_MAX } from '../../../../../base/limits.ts';
 import { paceOf } from '../../../../../base/pace.ts';
 import { badRequest } from '../../../../../base/refusal.ts';
+import { type Entry, rowsOf, SAME } from '../../../../../model/logical/field-table.ts';
 import { getJson, putJson } from '../../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../../storage/barrier/store.ts';
+import { plainTemplate } from '../claims.ts';
+import { checkedIssuer } from '../config.ts';
 import { moveKeyUser } from '../named-key.ts';
 
-export type Provider = {
+const field = rowsOf({
+  ...identityOidcProvider.fields,
+  ...identityOidcClient.fields,
+  ...identityOidcScope.fields,
+  ...identityOidcAssignment.fields,
+});
+
+export const PROVIDER_FIELDS = {
   /** Scheme, host and port; '' for the address of the cluster. */
-  readonly issuer: string;
-  readonly allowedClientIds: readonly string[];
-  readonly scopes: readonly string[];
+  issuer: field('issuer', { vault: SAME, parse: checkedIssuer }),
+  allowedClientIds: field('allowed_client_ids', { vault: SAME, parse: asSet }),
+  scopes: field('scopes_supported', { vault: SAME, parse: asSet }),
 };
 
-export type Client = {
-  readonly id: string;
-  /** Absent in a public client. Secret. */
-  readonly secret?: string;
+export const CLIENT_FIELDS = {
   /** Name of the key that signs. */
-  readonly key: string;
-  readonly redirectUris: readonly string[];
-  readonly assignments: readonly string[];
-  readonly idTokenTtlMs: number;
-  readonly accessTokenTtlMs: number;
+  key: field('key', { vault: SAME }),
+  redirectUris: field('redirect_uris', { vault: SAME, parse: asSet }),
+  assignments: field('assignments', { vault: SAME, parse: asSet }),
+  idTokenTtlMs: field('id_token_ttl', { vault: SAME }),
+  accessTokenTtlMs: field('access_token_ttl', { vault: SAME }),
 };
 
-export type Scope = { readonly template: string; readonly description: string };
+export const SCOPE_FIELDS = {
+  template: field('template', { vault: SAME, parse: plainTemplate }),
+  description: field('description', { vault: SAME }),
+};
 
-export type Assignment = { readonly entityIds: readonly string[]; readonly groupIds: readonly string[] };
+export const ASSIGNMENT_FIELDS = {
+  entityIds: field('entity_ids', { vault: SAME, parse: asIds }),
+  groupIds: field('group_ids', { vault: SAME, parse: asIds }),
+};
+
+export type Provider = Entry<typeof PROVIDER_FIELDS>;
+/** A public client has no `secret`. */
+export type Client = Entry<typeof CLIENT_FIELDS> & { readonly id: string; readonly secret?: string };
+export type Scope = Entry<typeof SCOPE_FIELDS>;
+export type Assignment = Entry<typeof ASSIGNMENT_FIELDS>;
 
 export type Table<T> = {
   readonly prefix: string;
@@ -118,6 +143,10 @@ export async function readEach<T>(
     await pace();
   }
   return found;
+}
+
+function asIds(given: readonly string[]): readonly string[] {
+  return asSet(given.map((id) => id.toLowerCase()));
 }
 
 function table<T>(folder: string, builtIn: readonly (readonly [string, T])[] = []): Table<T> {

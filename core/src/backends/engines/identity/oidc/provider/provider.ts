@@ -1,15 +1,24 @@
 /** identity/oidc/provider. */
+
 import { identityOidcProvider, identityOidcProviders } from '@holdfast/api/endpoints/identity-oidc-provider';
 import { badRequest } from '../../../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../../../model/logical/context.ts';
+import { shownFields, withGiven } from '../../../../../model/logical/field-table.ts';
 import { type Json, NO_CONTENT, type Response, warnedWith200 } from '../../../../../model/logical/request.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../../storage/barrier/store.ts';
 import { EMPTY_IDENTITY } from '../claims.ts';
-import { checkedIssuer, clusterAddress, EXPLICIT_ISSUER, NO_ADDRESS, type NodeContext } from '../config.ts';
+import { clusterAddress, EXPLICIT_ISSUER, NO_ADDRESS, type NodeContext } from '../config.ts';
 import { allowsClient } from '../named-key.ts';
 import { type OidcUrls, oidcUrls } from '../urls.ts';
-import { asSet, checkReferences, DEFAULT_PROVIDER, type Provider, providers, scopes } from './entries.ts';
+import {
+  checkReferences,
+  DEFAULT_PROVIDER,
+  PROVIDER_FIELDS,
+  type Provider,
+  providers,
+  scopes,
+} from './entries.ts';
 import { scopeClaims } from './scope-claims.ts';
 
 export const providerEntryRoutes: readonly Route[] = [
@@ -64,11 +73,7 @@ async function update(call: Context<typeof identityOidcProvider>): Promise<Respo
   const { tx, fields } = call;
   const before = await providers.get(tx, fields.name);
   const scopeNames = new Set((fields.scopes_supported ?? before?.scopes ?? []).filter((name) => name !== ''));
-  const provider: Provider = {
-    issuer: checkedIssuer(fields.issuer ?? before?.issuer ?? ''),
-    allowedClientIds: asSet(fields.allowed_client_ids ?? before?.allowedClientIds ?? []),
-    scopes: asSet([...scopeNames]),
-  };
+  const provider = withGiven(PROVIDER_FIELDS, before, call);
   await checkReferences(call, 'scope', scopes, provider.scopes);
   putJson(tx, providers.prefix + fields.name, provider);
   const warnings = provider.issuer === '' ? [] : [EXPLICIT_ISSUER];
@@ -83,9 +88,6 @@ async function update(call: Context<typeof identityOidcProvider>): Promise<Respo
 }
 
 function shown(tx: ReadTx, name: string, provider: Provider, address: string): Json {
-  return {
-    allowed_client_ids: provider.allowedClientIds,
-    issuer: oidcUrls(provider.issuer || address, tx.namespace, name).issuer,
-    scopes_supported: provider.scopes,
-  };
+  const { issuer } = oidcUrls(provider.issuer || address, tx.namespace, name);
+  return shownFields(PROVIDER_FIELDS, { ...provider, issuer });
 }

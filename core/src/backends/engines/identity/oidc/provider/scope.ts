@@ -4,11 +4,12 @@ import { identityOidcScope, identityOidcScopes } from '@holdfast/api/endpoints/i
 import { badRequest } from '../../../../../base/refusal.ts';
 import { stepMeter } from '../../../../../base/step-meter.ts';
 import { type Route, route } from '../../../../../model/logical/context.ts';
+import { shownFields, withGiven } from '../../../../../model/logical/field-table.ts';
 import { NO_CONTENT } from '../../../../../model/logical/request.ts';
 import { putJson } from '../../../../../storage/barrier/json-entry.ts';
-import { checkClaims, plainTemplate } from '../claims.ts';
+import { checkClaims } from '../claims.ts';
 import { checkUnused } from '../named-key.ts';
-import { OPENID_SCOPE, providers, type Scope, scopes } from './entries.ts';
+import { OPENID_SCOPE, providers, SCOPE_FIELDS, scopes } from './entries.ts';
 
 export const scopeRoutes: readonly Route[] = [
   route(identityOidcScopes, {
@@ -19,28 +20,21 @@ export const scopeRoutes: readonly Route[] = [
     {
       read: async ({ tx, fields }) => {
         const scope = await scopes.get(tx, fields.name);
-        return scope === undefined
-          ? {}
-          : { data: { description: scope.description, template: scope.template } };
+        return scope === undefined ? {} : { data: shownFields(SCOPE_FIELDS, scope) };
       },
       update: async ({ tx, env, fields, request }) => {
         const { name } = fields;
         if (name === OPENID_SCOPE) throw badRequest(`the "${name}" scope name is reserved`);
-        const before = await scopes.get(tx, name);
-        const template = plainTemplate(fields.template ?? before?.template ?? '');
-        checkClaims(template, env.clock.now(), stepMeter(request.charge));
-        const description = fields.description ?? before?.description ?? '';
-        putJson(tx, scopes.prefix + name, { template, description } satisfies Scope);
+        const scope = withGiven(SCOPE_FIELDS, await scopes.get(tx, name), { fields });
+        checkClaims(scope.template, env.clock.now(), stepMeter(request.charge));
+        putJson(tx, scopes.prefix + name, scope);
         return NO_CONTENT;
       },
       delete: async ({ tx, env, fields: { name } }) => {
-        const users = (await providers.all(tx, env)).filter(([, provider]) => provider.scopes.includes(name));
-        checkUnused(
-          'scope',
-          name,
-          'provider',
-          users.map(([user]) => user),
+        const users = (await providers.all(tx, env)).flatMap(([user, provider]) =>
+          provider.scopes.includes(name) ? [user] : [],
         );
+        checkUnused('scope', name, 'provider', users);
         tx.delete(scopes.prefix + name);
         return NO_CONTENT;
       },
