@@ -75,6 +75,11 @@ export async function trustMigrated(
   return replacePassword(external, owner, stored, { ...stored, time, epoch: currentEpoch(external) });
 }
 
+/** Returns the entry of a password that an operator gives now. */
+export function unrotated(at: Pick<ExternalContext, 'env' | 'epochs'>, current: string, salt = ''): Password {
+  return { current, salt, time: at.env.clock.now(), isRotated: false, epoch: currentEpoch(at) };
+}
+
 /** Returns the password's entry after a rotation to `current`. */
 export function rotated(external: ExternalContext, { salt }: Password, current: string): Password {
   return { current, salt, time: external.env.clock.now(), isRotated: true, epoch: currentEpoch(external) };

@@ -74,6 +74,10 @@ export async function nextRotation(
   return nextDate(at, cron, Math.max(past(last), past(since), windowMs === 0 ? 0 : now - windowMs));
 }
 
+export function isScheduled({ periodMs, cron }: Schedule): boolean {
+  return periodMs > 0 || cron !== '';
+}
+
 /** Returns a schedule as a read of a configuration shows it. */
 export function scheduleFields({ periodMs, cron, windowMs }: Schedule): ScheduleFields {
   return { rotation_period: seconds(periodMs), rotation_schedule: cron, rotation_window: seconds(windowMs) };

@@ -17,9 +17,9 @@ import type { Json } from '../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../accounts/agenda.ts';
-import { getPassword, type Password, putPassword } from '../accounts/password.ts';
-import { changedSchedule, type Schedule, seconds } from '../accounts/schedule.ts';
-import { currentEpoch, ensureSeed, findSeed } from '../accounts/seed.ts';
+import { getPassword, type Password, putPassword, unrotated } from '../accounts/password.ts';
+import { changedSchedule, NEVER, type Schedule, scheduleFields, seconds } from '../accounts/schedule.ts';
+import { ensureSeed, findSeed } from '../accounts/seed.ts';
 import { isAttributeName } from './names.ts';
 
 type Declaring<F extends Endpoint['fields']> = Omit<Endpoint, 'fields'> & { readonly fields: F };
@@ -120,14 +120,7 @@ export async function storeConnection(call: ConfigCall, connection: Connection):
   const current = await bindPasswordAfter(call, connection);
   await ensureSeed(view, env.entropy);
   putJson(view, CONNECTIONS + DIRECTORY, connection);
-  if (current !== (await getPassword(view, ROOT))?.current)
-    putPassword(view, ROOT, {
-      current,
-      salt: '',
-      time: env.clock.now(),
-      isRotated: false,
-      epoch: currentEpoch(call),
-    });
+  if (current !== (await getPassword(view, ROOT))?.current) putPassword(view, ROOT, unrotated(call, current));
   await setPlan(view, ROOT, AT_ONCE);
 }
 
@@ -136,13 +129,7 @@ export function shownConnection({
   schedule,
 }: Pick<Connection, 'settings'> & Partial<Connection>): Json {
   const { client_tls_cert: _certificate, ...shown } = shownFields(LDAP_SETTINGS, settings, seconds);
-  return {
-    ...shown,
-    rotation_period: seconds(schedule?.periodMs ?? 0),
-    rotation_policy: '',
-    rotation_schedule: schedule?.cron ?? '',
-    rotation_window: seconds(schedule?.windowMs ?? 0),
-  };
+  return { ...shown, ...scheduleFields(schedule ?? NEVER), rotation_policy: '' };
 }
 
 /** Parses a list of URLs. Throws Refusal 400 for anything but LDAP URLs with a host. */

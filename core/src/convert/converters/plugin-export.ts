@@ -3,10 +3,9 @@
  * target's form. Holdfast stores each entry below `RAW_ENTRIES`. A value that is too large for one entry is split into pieces
  * below `VALUE_PIECES_PREFIX`, and its entry is left empty; the export joins the pieces again.
  */
-import { isObject } from '@holdfast/api/values';
+import { isObject, objectOf } from '@holdfast/api/values';
 import { getEntry, RAW_ENTRIES, VALUE_PIECES_PREFIX } from '../../backends/plugins/entries.ts';
 import { LOCAL_ENTRIES, PATHS_KEY } from '../../backends/plugins/storage-paths.ts';
-import type { Json } from '../../model/logical/request.ts';
 import { publicType } from '../../model/mounts/mount.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 import type { Exporter, ExportItem, ExportSection } from '../contract/exporter.ts';
@@ -59,8 +58,4 @@ async function exportEntry(item: ExportItem, folder: string): Promise<void> {
   const value = item.value.length > 0 ? item.value : await getEntry(viewOf(view, folder), name);
   // A key of the plugin may begin with a slash.
   if (value !== undefined) item.put(`/${item.mount.prefix}${name}`, value);
-}
-
-function objectOf(value: unknown): Json {
-  return isObject(value) ? value : {};
 }

@@ -3,27 +3,70 @@
  * into scratch storage. A blocker is an entry that cannot be converted, and stops the restore. With `keepsClosed`, such entries
  * are kept in a disabled form instead.
  */
-import type { ConversionReport } from '@holdfast/api/conversion-report';
+
+import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
+import { messageOf } from '@holdfast/api/values';
+import type { Log } from '../../base/env.ts';
+import { withDeadline } from '../../base/scope.ts';
+import { listAuditEntries } from '../../model/audit/table.ts';
 import { catalogEntries } from '../../model/mounts/external-plugins.ts';
 import type { ConversionRequest } from '../../requests/kernel/conversions.ts';
+import type { Conversion } from '../run/conversion.ts';
 import { Exclusions } from '../run/exclusions.ts';
 import { openConversion } from '../run/open.ts';
 import { receiveSnapshot } from '../source/snapshot.ts';
-import { auditBlockers } from './audit-check.ts';
 import type { JobDeps } from './deps.ts';
 import { Job } from './job.ts';
 import { mustHaveNoOlderNode } from './older-nodes.ts';
 import { CONVERTED_PERCENT, Replacement } from './replacement.ts';
-import { logReport } from './report-log.ts';
 import { SourceKeys } from './source-keys.ts';
-import { TEXT } from './texts.ts';
+import { pathsOf, TEXT } from './texts.ts';
 
 const NOTHING = async () => undefined;
+
+const OPEN_MS_MAX = 10_000;
+
+/** Writes a conversion report to the server log, so that it survives even if it cannot be stored. */
+function logReport(
+  log: Log,
+  { product, converted, mounts, blockers, notes, exclusions, closed }: ConversionReport,
+): void {
+  log.write('info', 'read the snapshot', { product, converted, blockers: blockers.length });
+  for (const mount of mounts) log.write('info', 'read a mount', mount);
+  for (const exclusion of exclusions) log.write('info', 'excluded', exclusion);
+  for (const note of notes)
+    log.write('info', 'differs from the source', { paths: pathsOf(note), reason: note.text });
+  for (const one of closed?.findings ?? [])
+    log.write('warn', 'kept closed', { paths: pathsOf(one), reason: one.text });
+  for (const one of blockers)
+    log.write('warn', 'cannot be converted', { paths: pathsOf(one), reason: one.text });
+}
 
 export function startJob(deps: JobDeps, request: ConversionRequest): Job {
   const job = new Job(deps.core.env, request.isDryRun);
   void job.run(() => work(deps, job, request));
   return job;
+}
+
+/**
+ * Returns a blocker for each audit device, or none if at least one opens. The devices keep the paths and addresses of the original
+ * hosts, and if none opens here, the cluster would serve nothing.
+ */
+async function auditBlockers(
+  { core, openAuditDevice }: JobDeps,
+  conversion: Conversion,
+): Promise<readonly ConversionFinding[]> {
+  const blockers: ConversionFinding[] = [];
+  for (const { path, type, options } of await listAuditEntries(conversion)) {
+    try {
+      const open = () => openAuditDevice(type, options).then((device) => device.close());
+      await withDeadline(core.env.timers, OPEN_MS_MAX, 'it did not open in time', open);
+      return [];
+    } catch (error) {
+      blockers.push({ text: TEXT.auditFails(messageOf(error)), count: 1, paths: [`sys/audit/${path}`] });
+    }
+  }
+  return blockers;
 }
 
 async function work(

@@ -1,29 +1,35 @@
 /** An identity store with two auth methods, for the tests of its endpoints. */
+
 import assert from 'node:assert/strict';
-import { entityRoute } from '../../backends/engines/identity/entity.ts';
+import type { OperationName } from '@holdfast/api';
+import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import { isRefusal } from '../../base/testing/refusal.ts';
-import type { Route } from '../../model/logical/context.ts';
 import { storeMount } from '../../model/mounts/table.ts';
 import { handlerFixture, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
 
 export const refused = (message: RegExp) => isRefusal(400, message);
 
 export async function identityWorld() {
-  const { store, call, env } = handlerFixture();
+  const { store, env, ...fixture } = handlerFixture();
+  /** An endpoint is named by its declared path, such as `entity/id/{id}`. */
+  const call = (at: string, operation: OperationName, options?: Parameters<typeof fixture.call>[2]) => {
+    const route =
+      identityRoutes.find(({ endpoint }) => endpoint.path === at) ?? assert.fail(`no endpoint ${at}`);
+    return fixture.call(route, operation, options);
+  };
   await store.transact(async (tx) => {
     await storeMount(tx, { ...TEST_MOUNT, path: 'userpass/', type: 'userpass', accessor: 'up_1' });
     await storeMount(tx, { ...TEST_MOUNT, path: 'other/', type: 'userpass', accessor: 'up_2', uuid: 'u2' });
   });
-  const write = async (route: Route, body: Record<string, unknown>, path: Record<string, string> = {}) =>
-    (await call(route, 'update', { body, path })).data;
-  const read = async (route: Route, path: Record<string, string>) =>
-    (await call(route, 'read', { path })).data;
-  const keys = async (route: Route) => (await call(route, 'list')).data?.['keys'];
+  const write = async (at: string, body: Record<string, unknown>, path: Record<string, string> = {}) =>
+    (await call(at, 'update', { body, path })).data;
+  const read = async (at: string, path: Record<string, string>) => (await call(at, 'read', { path })).data;
+  const keys = async (at: string) => (await call(at, 'list')).data?.['keys'];
   const entity = async (name: string, body: object = {}) =>
-    String((await write(entityRoute, { name, ...body }))?.['id']);
+    String((await write('entity', { name, ...body }))?.['id']);
   /** Creates an item and returns its id. */
-  const made = async (route: Route, body: Record<string, unknown>) => {
-    const id = (await write(route, body))?.['id'];
+  const made = async (at: string, body: Record<string, unknown>) => {
+    const id = (await write(at, body))?.['id'];
     assert.ok(typeof id === 'string', `nothing was made of ${JSON.stringify(body)}`);
     return id;
   };

@@ -34,14 +34,7 @@ import {
   unknownAccessor,
 } from './secret-id.ts';
 
-type SecretIdFields = {
-  readonly role_name: string;
-  readonly metadata: string | undefined;
-  readonly cidr_list: readonly string[] | undefined;
-  readonly token_bound_cidrs: readonly string[] | undefined;
-  readonly num_uses: number | undefined;
-  readonly ttl: number | undefined;
-};
+type SecretIdFields = Omit<Context<typeof approleCustomSecretId>['fields'], 'secret_id'>;
 
 type Call = Omit<Context, 'fields'> & { readonly fields: { readonly role_name: string } };
 type CreateCall = Omit<Context, 'fields'> & { readonly fields: SecretIdFields };

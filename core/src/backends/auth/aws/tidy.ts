@@ -10,26 +10,34 @@ import {
   awsAuthTidyDenyList,
 } from '@holdfast/api/endpoints/aws-auth';
 import { paceOf } from '../../../base/pace.ts';
-import { seconds } from '../../../base/time.ts';
 import { TIDY_STARTED } from '../../../model/leases/tidy.ts';
 import type { BackendJob } from '../../../model/logical/backend.ts';
-import { type Context, deleting, type Handler, type Route, routes } from '../../../model/logical/context.ts';
+import { type Context, type Route, routes } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
+import { type Entry, rowsOf, SAME, shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { entryRoute } from '../entry-route.ts';
 import { ACCESS_LIST } from './access-list.ts';
 import { DENY_LIST } from './deny-list.ts';
 
-export type Settings = { readonly bufferMs: number; readonly isDisabled: boolean };
+const field = rowsOf(awsAuthAccessListSettings[0].fields);
+
+export const TIDY_FIELDS = {
+  bufferMs: field('safety_buffer', { parse: checkedBuffer }),
+  isDisabled: field('disable_periodic_tidy', { vault: SAME }),
+};
+
+export type Settings = Entry<typeof TIDY_FIELDS>;
 /**
  * One of the two lists: the storage prefix of its entries, the key of its tidy settings, and how long expired entries are kept by
  * default.
  */
 type List = { readonly entries: string; readonly settings: string; readonly defaultBufferMs: number };
-type SettingsEndpoint = (typeof awsAuthAccessListSettings)[0];
+type SettingsEndpoint = (typeof awsAuthAccessListSettings | typeof awsAuthDenyListSettings)[number];
 type TidyCall = Context<(typeof awsAuthTidyAccessList)[0]>;
 
 const HOUR_MS = 3_600_000;
@@ -47,8 +55,8 @@ export const DENY_TIDY: List = {
 };
 
 export const tidyRoutes: readonly Route[] = [
-  ...routes(awsAuthAccessListSettings, () => settingsHandlers(ACCESS_TIDY)).map(withExistence(ACCESS_TIDY)),
-  ...routes(awsAuthDenyListSettings, () => settingsHandlers(DENY_TIDY)).map(withExistence(DENY_TIDY)),
+  ...awsAuthAccessListSettings.map((endpoint) => settingsRoute(endpoint, ACCESS_TIDY)),
+  ...awsAuthDenyListSettings.map((endpoint) => settingsRoute(endpoint, DENY_TIDY)),
   ...routes(awsAuthTidyAccessList, () => ({ update: tidyHandler(ACCESS_TIDY) })),
   ...routes(awsAuthTidyDenyList, () => ({ update: tidyHandler(DENY_TIDY) })),
 ];
@@ -72,30 +80,15 @@ async function settingsOf(view: ReadTx, list: List): Promise<Settings> {
   );
 }
 
-function withExistence(list: List): (base: Route) => Route {
-  return (base) => ({ ...base, exists: async ({ view }) => (await view.get(list.settings)) !== undefined });
-}
-
-function settingsHandlers(list: List): Record<'read' | 'update' | 'delete', Handler<SettingsEndpoint>> {
-  return {
-    async read({ view }) {
-      const stored = await getJson<Settings>(view, list.settings);
-      if (stored === undefined) return {};
-      return {
-        data: { safety_buffer: seconds(stored.bufferMs), disable_periodic_tidy: stored.isDisabled },
-      };
-    },
+function settingsRoute(endpoint: SettingsEndpoint, list: List): Route {
+  return entryRoute(endpoint, {
+    keyOf: () => list.settings,
+    shown: (settings: Settings) => shownFields(TIDY_FIELDS, settings),
     async update({ view, fields }) {
-      const before = await settingsOf(view, list);
-      const settings: Settings = {
-        bufferMs: checkedBuffer(fields.safety_buffer ?? before.bufferMs),
-        isDisabled: fields.disable_periodic_tidy ?? before.isDisabled,
-      };
-      putJson(view, list.settings, settings);
+      putJson(view, list.settings, withGiven(TIDY_FIELDS, await settingsOf(view, list), { fields }));
       return NO_CONTENT;
     },
-    delete: deleting(() => list.settings),
-  };
+  });
 }
 
 function checkedBuffer(ms: number): number {

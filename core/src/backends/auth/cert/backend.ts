@@ -12,8 +12,7 @@ import { crlPutBack } from './put-back.ts';
 import { certRecovery, recoverGroup, recoverRole, restoreList } from './recovery.ts';
 import { certRenewal, certRenewalCheck, roleOfRenewal } from './renewal.ts';
 import { listRoutes } from './revocation-lists.ts';
-import { ROLES } from './role.ts';
-import { roleRoutes } from './roles.ts';
+import { ROLES, roleRoutes } from './role.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:certs|config$)/ };
 

@@ -5,6 +5,7 @@ import { utf8 } from '../../../base/bytes.ts';
 import { statusForFailedCheck } from '../../../base/outage.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { badRequest, Fault, Refusal } from '../../../base/refusal.ts';
+import { ZERO_TIME } from '../../../base/time.ts';
 import type { RevocationList } from '../../../base/x509/revocation-list.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../model/logical/external-call.ts';
@@ -48,7 +49,7 @@ async function read({ view, fields }: Call): Promise<Response> {
 
 /** Formats a time as Go does, with Go's zero time if there is none. */
 function shownTime(ms: number | undefined): string {
-  return ms === undefined ? '0001-01-01T00:00:00Z' : `${new Date(ms).toISOString().slice(0, 19)}Z`;
+  return ms === undefined ? ZERO_TIME : `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }
 
 /** The source of a CRL: its text, or a URL. */

@@ -3,7 +3,7 @@
 import { githubTeam, githubTeams, githubUser, githubUsers } from '@holdfast/api/endpoints/github';
 import { JSON_KEYS_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Context, type Route, route } from '../../../model/logical/context.ts';
+import { type Context, deleting, type Route, route } from '../../../model/logical/context.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
@@ -64,10 +64,7 @@ function handlers(folder: string) {
       putJson(call.view, keyOf(folder, call), { key, value } satisfies Mapping);
       return NO_CONTENT;
     },
-    async delete(call: Call) {
-      call.view.delete(keyOf(folder, call));
-      return NO_CONTENT;
-    },
+    delete: deleting((call: Call) => keyOf(folder, call)),
   };
 }
 

@@ -14,8 +14,7 @@ import { loginRoute } from './login.ts';
 import { authUrlRoute } from './oidc/auth-url.ts';
 import { callbackRoute } from './oidc/callback.ts';
 import { serviceAccountIn } from './provider.ts';
-import { getRole, ROLES } from './role.ts';
-import { roleRoutes } from './roles.ts';
+import { getRole, ROLES, roleRoutes } from './role.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:role|config$)/ };
 

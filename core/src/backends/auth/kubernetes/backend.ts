@@ -11,8 +11,7 @@ import { renewalByRole } from '../role-renewal.ts';
 import { groupsOfNamespace } from './account.ts';
 import { CONFIG, type Config, configRoute } from './config.ts';
 import { loginRoute } from './login.ts';
-import { getRole, ROLES } from './role.ts';
-import { roleRoutes } from './roles.ts';
+import { getRole, ROLES, roleRoutes } from './role.ts';
 
 const timesByRole = renewalByRole(getRole);
 

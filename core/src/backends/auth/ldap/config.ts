@@ -11,6 +11,7 @@ import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
+import { isScheduled } from '../../accounts/schedule.ts';
 import { rotationWarnings } from '../../accounts/warnings.ts';
 import {
   bindPasswordAfter,
@@ -65,9 +66,8 @@ async function updatedConfig(call: Call): Promise<Config> {
   const rotationUrl = (fields.rotation_url ?? before?.rotationUrl ?? '').trim();
   urlsIn('rotation_url', rotationUrl);
   checkFilters(env, settings, before?.settings);
-  const { periodMs, cron } = connection.schedule;
   if (
-    (periodMs > 0 || cron !== '') &&
+    isScheduled(connection.schedule) &&
     (settings.binddn === '' || (await bindPasswordAfter(call, connection)) === '')
   )
     throw badRequest('a rotation of the bind password needs binddn and bindpass');

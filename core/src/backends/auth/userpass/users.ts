@@ -1,4 +1,5 @@
 /** auth/<mount>/users and auth/<mount>/users/{username}. */
+
 import {
   userpassPassword,
   userpassPolicies,
@@ -6,11 +7,12 @@ import {
   userpassUsers,
 } from '@holdfast/api/endpoints/userpass';
 import { badRequest } from '../../../base/refusal.ts';
-import { type Context, deleting, route } from '../../../model/logical/context.ts';
+import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { lowerCaseNamesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
+import { entryRoute } from '../entry-route.ts';
 import { oldNamesAfter, shownTokenSettings } from '../old-token-fields.ts';
 import { NO_PARAMETERS, withTokenFields } from '../token-parameters.ts';
 import {
@@ -30,21 +32,11 @@ type Call = Context<typeof userpassUser>;
 
 export const usersRoute = route(userpassUsers, { list: lowerCaseNamesIn(USERS) });
 
-export const userRoute = route(
-  userpassUser,
-  {
-    read,
-    update: withExternalCall({ prepare: prepareWrite, call: hashOf, handle: update }),
-    delete: deleting(({ fields }) => USERS + userName(fields.username)),
-  },
-  async ({ view, fields }) => (await getUser(view, userName(fields.username))) !== undefined,
-);
-
-async function read({ view, fields }: Call): Promise<Response> {
-  const user = await getUser(view, userName(fields.username));
-  if (user === undefined) return {};
-  return { data: shownTokenSettings({ token: user.token, oldNames: user.legacy }) };
-}
+export const userRoute = entryRoute(userpassUser, {
+  keyOf: ({ username }) => USERS + userName(username),
+  shown: ({ token, legacy }: User) => shownTokenSettings({ token, oldNames: legacy }),
+  update: withExternalCall({ prepare: prepareWrite, call: hashOf, handle: update }),
+});
 
 async function prepareWrite({ fields }: Call): Promise<GivenPassword | undefined> {
   userName(fields.username);
@@ -105,8 +97,7 @@ export const passwordRoute = route(userpassPassword, {
 export const policiesRoute = route(userpassPolicies, {
   update: async ({ view, fields }) => {
     const name = userName(fields.username);
-    const user = await getUser(view, name);
-    if (user === undefined) throw badRequest('username does not exist');
+    const user = await userOf(view, name);
     const policies = fields.token_policies ?? fields.policies ?? user.token.policies;
     const others = user.legacy.filter((field) => field !== 'policies');
     const old =

@@ -18,7 +18,7 @@ import {
 import { agendaRows, dynamicUserRows, rootKeyRow, seedRow } from '../../accounts/storage-keys.ts';
 import { type Duty, upkeepJob } from '../../accounts/upkeep.ts';
 import { KEPT, refreshKept, SETTINGS, type Settings } from './account.ts';
-import { configRoute } from './config.ts';
+import { configRoute, maintainRoot, rotateRootRoute } from './config.ts';
 import { credsRoutes } from './creds.ts';
 import { userLeases } from './iam-user.ts';
 import { LEASE_TIMES, leaseConfigRoute } from './lease-config.ts';
@@ -26,7 +26,6 @@ import { SEARCH, searchLostUsers } from './lost-users.ts';
 import { rolePutBack, rootPutBack, staticRolePutBack } from './put-back.ts';
 import { ROLES } from './role.ts';
 import { roleRoutes } from './roles.ts';
-import { maintainRoot, rotateRootRoute } from './root-rotation.ts';
 import { getStaticRole, RETIRED, STATIC_KEYS, STATIC_ROLES } from './static-role.ts';
 import { staticRoutes } from './static-roles.ts';
 import { deleteRetired, maintainStatic } from './static-rotation.ts';

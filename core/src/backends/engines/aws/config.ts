@@ -1,9 +1,10 @@
-/** config/root: the account. */
+/** config/root and config/rotate-root: the account, and the rotation of its access key. */
 
-import { awsRootConfig } from '@holdfast/api/endpoints/aws';
+import { awsRootConfig, awsRotateRoot } from '@holdfast/api/endpoints/aws';
 import { isAwsEndpoint, isAwsRegion } from '../../../base/aws.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { announceAddress } from '../../../model/logical/new-address.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
@@ -11,16 +12,38 @@ import { putJson } from '../../../storage/barrier/json-entry.ts';
 import { AT_ONCE, getPlan, setPlan } from '../../accounts/agenda.ts';
 import { awsAddressChange } from '../../accounts/aws-address-change.ts';
 import { changedKeys, ROOT_KEY, setRootKey } from '../../accounts/aws-root-key.ts';
-import { previousKeyWarnings } from '../../accounts/aws-root-rotation.ts';
-import { changedSchedule, scheduleFields } from '../../accounts/schedule.ts';
-import { findAccount, SETTINGS, SETTINGS_FIELDS, type Settings, UNCONFIGURED } from './account.ts';
+import {
+  maintainRootKey,
+  previousKeyWarnings,
+  type RotationSettings,
+  rotatingRootKey,
+} from '../../accounts/aws-root-rotation.ts';
+import { changedSchedule, isScheduled, nextRotation, scheduleFields } from '../../accounts/schedule.ts';
+import {
+  findAccount,
+  getAccount,
+  SETTINGS,
+  SETTINGS_FIELDS,
+  type Settings,
+  UNCONFIGURED,
+} from './account.ts';
+import { iamAs } from './clients.ts';
 import { checkSize } from './entry.ts';
 import { checkTemplate, templateOf } from './names.ts';
-import { isScheduled } from './root-rotation.ts';
 
 type Call = Context<typeof awsRootConfig>;
 
 const FALLBACKS_MAX = 16;
+
+export const rotateRootRoute = route(awsRotateRoot, { update: rotatingRootKey(rotationSettings) });
+
+function rotatesOnSchedule({ schedule, isScheduleDisabled }: Settings): boolean {
+  return !isScheduleDisabled && isScheduled(schedule);
+}
+
+export function maintainRoot(external: ExternalContext): Promise<number | undefined> {
+  return maintainRootKey(external, rotationSettings);
+}
 
 async function update(call: Call): Promise<Response> {
   const { view, env, fields } = call;
@@ -30,7 +53,7 @@ async function update(call: Call): Promise<Response> {
   checkSize({ settings, keys });
   if (!/^[\x21-\x7e]*$/.test(keys.accessKeyId))
     throw badRequest('access_key contains a space or a character that no access key ID has');
-  if (isScheduled(settings) && keys.accessKeyId === '')
+  if (rotatesOnSchedule(settings) && keys.accessKeyId === '')
     throw badRequest(
       "automated rotation needs an access_key: the server's own credentials cannot be rotated",
     );
@@ -49,7 +72,7 @@ async function update(call: Call): Promise<Response> {
   );
   putJson(view, SETTINGS, settings);
   warnings.push(...setRootKey(view, root, keys, env.clock.now()));
-  if (isScheduled(settings) || isScheduled(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
+  if (rotatesOnSchedule(settings) || rotatesOnSchedule(old)) await setPlan(view, ROOT_KEY, AT_ONCE);
   return warnedWith200(warnings, moved);
 }
 
@@ -110,3 +133,13 @@ export const configRoute = route(
   { read, update },
   async ({ view }) => (await findAccount(view)) !== undefined,
 );
+
+async function rotationSettings(external: ExternalContext): Promise<RotationSettings> {
+  const account = await external.read(getAccount);
+  const { settings } = account;
+  return {
+    iamAs: (keys) => iamAs(external, account, keys),
+    rotationTime: async ({ time }) =>
+      rotatesOnSchedule(settings) ? nextRotation(external, settings.schedule, time) : undefined,
+  };
+}

@@ -3,6 +3,7 @@
  * and is deleted with its lease. A user's name normally contains a mark: characters from a keyed hash, which show that this mount
  * generated it.
  */
+
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
 import { AwsFailure, type AwsKeys, awsFailedAs, hasAwsCode } from '../../../base/aws.ts';
 import { OUTAGE_STATUS } from '../../../base/outage.ts';
@@ -29,6 +30,7 @@ import {
 import { failure } from '../../accounts/failure.ts';
 import { refuseDeleted } from '../../accounts/found-users.ts';
 import { despiteLag, mayLag } from '../../accounts/lag.ts';
+import { lifetimeOf } from '../../accounts/life.ts';
 import { serialHasher } from '../../accounts/names/mark.ts';
 import { currentEpoch, getSeed } from '../../accounts/seed.ts';
 import { getUserState, setUserState, takeSerial, type UserId } from '../../accounts/serials.ts';
@@ -42,7 +44,7 @@ import {
   serverAccessOf,
 } from './account.ts';
 import { iamOf, tagsOf } from './clients.ts';
-import { getLeaseTimes, lifetimeOf } from './lease-config.ts';
+import { getLeaseTimes } from './lease-config.ts';
 import { userName } from './names.ts';
 import type { Role } from './role.ts';
 

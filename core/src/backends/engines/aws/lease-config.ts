@@ -4,7 +4,6 @@ import { badRequest, notFound } from '../../../base/refusal.ts';
 import { goDuration, parseDuration } from '../../../base/time.ts';
 import { route } from '../../../model/logical/context.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
-import { calculateTtl, type GrantedTtl, type TtlLimits } from '../../../model/tokens/ttl.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 
@@ -15,12 +14,6 @@ export const LEASE_TIMES = 'config/lease';
 
 export async function getLeaseTimes(view: ReadTx): Promise<LeaseTimes> {
   return (await getFrozenJson<LeaseTimes>(view, LEASE_TIMES)) ?? { ttlMs: 0, maxTtlMs: 0 };
-}
-
-/** Returns the TTL of a lease that starts at `now`. */
-export function lifetimeOf({ ttlMs, maxTtlMs }: LeaseTimes, limits: TtlLimits, now: number): GrantedTtl {
-  const requested = { backendTtlMs: ttlMs, backendMaxTtlMs: maxTtlMs, startTime: now };
-  return calculateTtl(limits, { ...requested, incrementMs: 0, explicitMaxTtlMs: 0, periodMs: 0 }, now);
 }
 
 function durationOf(name: string, text: string): number {

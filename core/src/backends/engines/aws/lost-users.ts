@@ -15,13 +15,13 @@ import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { listAll } from '../../accounts/aws-iam.ts';
-import { limitsOf } from '../../accounts/life.ts';
+import { lifetimeOf, limitsOf } from '../../accounts/life.ts';
 import { searchLost } from '../../accounts/lost-users.ts';
 import { AFTERMATH_MS, ensureSeed } from '../../accounts/seed.ts';
 import { CONNECTION, getAccount, serverAccessOf } from './account.ts';
 import { iamOf } from './clients.ts';
 import type { User } from './iam-user.ts';
-import { getLeaseTimes, lifetimeOf } from './lease-config.ts';
+import { getLeaseTimes } from './lease-config.ts';
 import { markScore, type Namer } from './names.ts';
 import { ROLES } from './role.ts';
 

@@ -1,4 +1,5 @@
 /** Credentials from STS: assumed roles, federation tokens and session tokens. They expire by themselves. */
+
 import type { awsCreds } from '@holdfast/api/endpoints/aws';
 import type { AwsParameters } from '../../../base/aws.ts';
 import { textAt } from '../../../base/parsed.ts';
@@ -7,10 +8,10 @@ import type { Context } from '../../../model/logical/context.ts';
 import { type ExternalContext, NothingCreated } from '../../../model/logical/external-call.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { explained, keysIn, refusedAs } from '../../accounts/aws-iam.ts';
+import { lifetimeOf } from '../../accounts/life.ts';
 import { seconds } from '../../accounts/schedule.ts';
 import type { Account } from './account.ts';
 import { iamOf, stsOf, tagsOf } from './clients.ts';
-import { lifetimeOf } from './lease-config.ts';
 import { allowedInNames, sessionName } from './names.ts';
 import { sessionPolicies } from './policies.ts';
 import type { Role } from './role.ts';

@@ -39,9 +39,9 @@ import { canonicalVersion } from '../../../model/mounts/plugin-version.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { AT_ONCE, setPlan } from '../../accounts/agenda.ts';
 import { templateWarnings } from '../../accounts/names/mark.ts';
-import { getPassword, putPassword } from '../../accounts/password.ts';
-import { changedSchedule, scheduleFields } from '../../accounts/schedule.ts';
-import { currentEpoch, ensureSeed } from '../../accounts/seed.ts';
+import { getPassword, putPassword, unrotated } from '../../accounts/password.ts';
+import { changedSchedule, isScheduled, scheduleFields } from '../../accounts/schedule.ts';
+import { ensureSeed } from '../../accounts/seed.ts';
 import { missingPolicyWarnings } from '../../accounts/warnings.ts';
 import { addressChange } from './address-change.ts';
 import {
@@ -116,11 +116,7 @@ async function updatedConnection(call: Call, ofPlugin: Json = {}) {
     ...(old === undefined || fields.allowed_roles === undefined
       ? []
       : await excludedRoleWarnings(view, connection, stepMeter(call.request.charge))),
-    ...(await sharedRootWarnings(
-      view,
-      connection,
-      connection.schedule.periodMs > 0 || connection.schedule.cron !== '',
-    )),
+    ...(await sharedRootWarnings(view, connection, isScheduled(connection.schedule))),
     ...(await missingPolicyWarnings(call)),
   ];
   const move = await addressChange(view, old, connection, isKept, call.request.body);
@@ -285,15 +281,7 @@ async function store(call: Call, ofPlugin: Json): Promise<Response> {
   if (connection.external) await call.useFeature('plugins');
   await ensureSeed(view, env.entropy);
   putConnection(view, connection);
-  if (isNewPassword) {
-    putPassword(view, `root/${name}`, {
-      current: password,
-      salt: '',
-      time: env.clock.now(),
-      isRotated: false,
-      epoch: currentEpoch(call),
-    });
-  }
+  if (isNewPassword) putPassword(view, `root/${name}`, unrotated(call, password));
   await setPlan(view, `root/${name}`, AT_ONCE);
   await setPlan(view, `search/${name}`, AT_ONCE);
   return warnedWith200(warnings, [

@@ -6,6 +6,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import type { Pace } from '../../../base/pace.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
+import { defaultsOf } from '../../../model/logical/field-table.ts';
 import type { MountEntry } from '../../../model/mounts/mount.ts';
 import type { TtlLimits } from '../../../model/tokens/ttl.ts';
 import { lifetimeOf, limitsOf } from '../../accounts/life.ts';
@@ -14,7 +15,7 @@ import { matchScore } from '../../accounts/names/mark.ts';
 import { asRoot } from './account.ts';
 import type { Connection } from './connection.ts';
 import type { DatabaseUser } from './dialects/dialect.ts';
-import { getRole, ROLES, type Role, templateOf } from './role.ts';
+import { getRole, ROLE_FIELDS, ROLES, type Role, templateOf } from './role.ts';
 import { targetDigest } from './session.ts';
 import { endOfLost, type User } from './user.ts';
 
@@ -60,8 +61,8 @@ async function rolesOf(
     await pace();
   }
   const unknown: Role = {
-    ...{ name: '-', connection: connection.name, ttlMs: 0, maxTtlMs: 0 },
-    ...{ creation: [], revocation: [], renewal: [], rollback: [] },
+    ...defaultsOf(ROLE_FIELDS, { connection: connection.name }),
+    name: '-',
     credential: { type: 'password', config: {} },
   };
   return [...roles, unknown];

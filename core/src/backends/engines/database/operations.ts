@@ -17,6 +17,7 @@ import { type ExternalContext, withExternalCall } from '../../../model/logical/e
 import { NO_CONTENT, type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { isWritable } from '../../../model/mounts/layout.ts';
 import { AT_ONCE, agendaOf, getPlan, setPlan } from '../../accounts/agenda.ts';
+import { reporting } from '../../accounts/events.ts';
 import { getSearchStats } from '../../accounts/lost-users.ts';
 import { getPassword } from '../../accounts/password.ts';
 import { nextRotation } from '../../accounts/schedule.ts';
@@ -38,10 +39,8 @@ async function reconnect(connection: Connection, external: ExternalContext): Pro
 
 async function reload(connection: Connection, external: ExternalContext): Promise<void> {
   const { plugin, name } = connection;
-  await reconnect(connection, external).catch((error: unknown) => {
-    external.instance.notify(databaseEvent('reload-connection-fail', plugin, { name }));
-    throw error;
-  });
+  const failed = databaseEvent('reload-connection-fail', plugin, { name });
+  await reconnect(connection, external).catch(reporting(external, failed));
   external.instance.notify(databaseEvent('reload-connection', plugin, { name }));
 }
 

@@ -22,12 +22,11 @@ import { exclusively } from '../../accounts/locks.ts';
 import {
   deletePassword,
   getPassword,
-  type Password,
   passwordPolicy,
   putPassword,
+  unrotated,
 } from '../../accounts/password.ts';
-import { changedSchedule, STATIC_WINDOW_MS_MIN } from '../../accounts/schedule.ts';
-import { currentEpoch } from '../../accounts/seed.ts';
+import { changedSchedule, isScheduled, STATIC_WINDOW_MS_MIN } from '../../accounts/schedule.ts';
 import { rotationWarnings } from '../../accounts/warnings.ts';
 import { destinationsOf } from './address-change.ts';
 import { type Connection, connectionFor, getConnection } from './connection.ts';
@@ -78,7 +77,7 @@ async function updatedRole(call: Call, old: StaticRole | undefined): Promise<Sta
     credential: changedCredential(env, fields, old?.credential),
     schedule: await changedSchedule({ env, instance }, fields, old?.schedule, STATIC_WINDOW_MS_MIN),
   };
-  if (role.schedule.periodMs === 0 && role.schedule.cron === '') {
+  if (!isScheduled(role.schedule)) {
     throw badRequest(
       'one of rotation_schedule or rotation_period must be provided to create a static account',
     );
@@ -157,14 +156,7 @@ async function prepareCreate(call: Call) {
   await refuseUserOfOtherMount(call, role, connection);
   // Without a salt, a self-managed role that a failover lost finds its password when it is created again.
   const salt = connection.details.self_managed ? '' : base62(env.entropy, 20);
-  const password: Password = {
-    current,
-    salt,
-    time: env.clock.now(),
-    isRotated: false,
-    epoch: currentEpoch(call),
-  };
-  return { role, password, account: accountOf(role, connection) };
+  return { role, password: unrotated(call, current, salt), account: accountOf(role, connection) };
 }
 
 /** Stores the role before the password changes. If the outcome of the change is unknown, the role stays and the job continues. */

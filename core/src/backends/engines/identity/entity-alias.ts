@@ -43,13 +43,7 @@ import { aliasInfo, mountsOf, shownAlias } from './shown.ts';
 
 type Found = { readonly entity: Entity; readonly alias: Alias };
 
-type Given = {
-  readonly canonical_id: string | undefined;
-  readonly entity_id: string | undefined;
-  readonly custom_metadata: Readonly<Record<string, string>> | undefined;
-  readonly name: string | undefined;
-  readonly mount_accessor: string | undefined;
-};
+type Given = Omit<Context<typeof identityEntityAlias>['fields'], 'id'>;
 
 const onAlias = {
   update: async (call: Context<typeof identityEntityAlias>) => {
@@ -100,11 +94,10 @@ const onAliasId = {
   },
 };
 
-export const entityAliasRoute = withSubject(route(identityEntityAlias, onAlias), subject);
-export const entityAliasIdsRoute = route(identityEntityAliasIds, onAliasIds);
-export const entityAliasIdRoute = withSubject(route(identityEntityAliasId, onAliasId), subject);
-
-export const oldAliasRoutes: readonly Route[] = [
+export const entityAliasRoutes: readonly Route[] = [
+  withSubject(route(identityEntityAlias, onAlias), subject),
+  route(identityEntityAliasIds, onAliasIds),
+  withSubject(route(identityEntityAliasId, onAliasId), subject),
   withSubject(route(identityAlias, onAlias), subject),
   route(identityAliasIds, onAliasIds),
   withSubject(route(identityAliasId, onAliasId), subject),

@@ -21,7 +21,7 @@ import {
   unnamedEntity,
 } from '../../../model/identity/entity.ts';
 import { ENTITIES } from '../../../model/identity/keys.ts';
-import { route } from '../../../model/logical/context.ts';
+import { type Context, type Handler, type Route, route } from '../../../model/logical/context.ts';
 import { endedItem, nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
@@ -31,98 +31,90 @@ import { checkedMetadata } from './metadata.ts';
 import { checkedId, checkedName } from './name.ts';
 import { entityInfo, mountsOf, shownEntity } from './shown.ts';
 
-export const entityRoute = route(identityEntity, {
-  update: async ({ tx, env, fields }) => {
-    if (fields.id !== undefined && fields.id !== '') return changeById(tx, env, fields.id, fields);
-    const named = fields.name ? await entityByName(tx, fields.name) : undefined;
-    return save(tx, env, named, fields);
-  },
-});
-
-export const entityIdsRoute = route(identityEntityIds, {
-  list: pagedListHandler(ENTITIES, async (tx, id) => {
-    const entity = await getEntity(tx, id);
-    return entity === undefined
-      ? []
-      : [{ key: id, info: entityInfo(await mountsOf(tx, entity.aliases), entity) }];
-  }),
-});
-
-export const entityNamesRoute = route(identityEntityNames, {
-  list: pagedListHandler(ENTITIES, async (tx, id) => {
-    const entity = await getEntity(tx, id);
-    return entity === undefined ? [] : [{ key: entity.name }];
-  }),
-});
-
-export const entityIdRoute = route(identityEntityId, {
-  read: async ({ tx, env, fields }) => show(tx, env, await getEntity(tx, fields.id)),
-  update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
-  delete: async ({ env, tx, fields }) => remove(env, tx, await getEntity(tx, fields.id)),
-});
-
-export const entityNameRoute = route(identityEntityName, {
-  read: async ({ tx, env, fields }) => show(tx, env, await entityByName(tx, fields.name)),
-  update: async ({ tx, env, fields }) =>
-    save(tx, env, checkedId(await entityByName(tx, fields.name), fields.id), fields),
-  delete: async ({ env, tx, fields }) => remove(env, tx, await entityByName(tx, fields.name)),
-});
-
 const DELETED_AT_ONCE_MAX = 100;
 
-export const entityBatchDeleteRoute = route(identityEntityBatchDelete, {
-  // Deletes in batches, because thousands of entities do not fit into one WAL entry. Unknown IDs are skipped, so an interrupted
-  // request can be repeated. `markEnded` records each deletion, so that a later put-back does not revive the entity.
-  update: withExternalCall({
-    prepare: async ({ fields, mount, markEnded }) => {
-      const { entity_ids: ids = [] } = fields;
-      if (ids.length === 0) throw badRequest('missing entity ids to delete');
-      return { ids: [...new Set(ids)], mount, markEnded };
-    },
-    call: async ({ ids, mount, markEnded }, { env, writeAll, signal }) => {
-      const pace = paceOf(env);
-      let count = DELETED_AT_ONCE_MAX;
-      let unknown = 0;
-      for (let at = 0; at < ids.length && !signal.aborted;) {
-        const batch = ids.slice(at, at + count);
-        try {
-          unknown += await writeAll(async (tx) => {
-            let missing = 0;
-            for (const id of batch) {
-              const entity = await getEntity(tx, id);
-              if (entity === undefined) missing += 1;
-              else await deleteEntity(tx, entity, paceOf(env));
-              await markEnded(endedItem(mount, `entity/id/${id}`), tx);
-              await pace();
-            }
-            return missing;
-          });
-          at += batch.length;
-        } catch (failure) {
-          // On 413 the batch's aliases and memberships are too many for one WAL entry, so halve it.
-          if (!(failure instanceof Refusal && failure.status === 413) || batch.length === 1) throw failure;
-          count = Math.ceil(batch.length / 2);
-        }
+/**
+ * Deletes in batches, because thousands of entities do not fit into one WAL entry. Unknown IDs are skipped, so an interrupted
+ * request can be repeated. `markEnded` records each deletion, so that a later put-back does not revive the entity.
+ */
+const batchDelete: Handler<typeof identityEntityBatchDelete> = withExternalCall({
+  prepare: async ({ fields, mount, markEnded }) => {
+    const { entity_ids: ids = [] } = fields;
+    if (ids.length === 0) throw badRequest('missing entity ids to delete');
+    return { ids: [...new Set(ids)], mount, markEnded };
+  },
+  call: async ({ ids, mount, markEnded }, { env, writeAll, signal }) => {
+    const pace = paceOf(env);
+    let count = DELETED_AT_ONCE_MAX;
+    let unknown = 0;
+    for (let at = 0; at < ids.length && !signal.aborted;) {
+      const batch = ids.slice(at, at + count);
+      try {
+        unknown += await writeAll(async (tx) => {
+          let missing = 0;
+          for (const id of batch) {
+            const entity = await getEntity(tx, id);
+            if (entity === undefined) missing += 1;
+            else await deleteEntity(tx, entity, paceOf(env));
+            await markEnded(endedItem(mount, `entity/id/${id}`), tx);
+            await pace();
+          }
+          return missing;
+        });
+        at += batch.length;
+      } catch (failure) {
+        // On 413 the batch's aliases and memberships are too many for one WAL entry, so halve it.
+        if (!(failure instanceof Refusal && failure.status === 413) || batch.length === 1) throw failure;
+        count = Math.ceil(batch.length / 2);
       }
-      return unknown;
-    },
-    handle: async (_call, unknown: number) =>
-      warned(
-        unknown === 0
-          ? []
-          : [
-              `No entity was found for ${unknown} of the IDs. If you typed them, check them and the namespace.`,
-            ],
-      ),
-  }),
+    }
+    return unknown;
+  },
+  handle: async (_call, unknown: number) =>
+    warned(
+      unknown === 0
+        ? []
+        : [`No entity was found for ${unknown} of the IDs. If you typed them, check them and the namespace.`],
+    ),
 });
 
-type Given = {
-  readonly name: string | undefined;
-  readonly metadata: Readonly<Record<string, string>> | undefined;
-  readonly policies: readonly string[] | undefined;
-  readonly disabled: boolean | undefined;
-};
+export const entityRoutes: readonly Route[] = [
+  route(identityEntity, {
+    update: async ({ tx, env, fields }) => {
+      if (fields.id !== undefined && fields.id !== '') return changeById(tx, env, fields.id, fields);
+      const named = fields.name ? await entityByName(tx, fields.name) : undefined;
+      return save(tx, env, named, fields);
+    },
+  }),
+  route(identityEntityIds, {
+    list: pagedListHandler(ENTITIES, async (tx, id) => {
+      const entity = await getEntity(tx, id);
+      return entity === undefined
+        ? []
+        : [{ key: id, info: entityInfo(await mountsOf(tx, entity.aliases), entity) }];
+    }),
+  }),
+  route(identityEntityNames, {
+    list: pagedListHandler(ENTITIES, async (tx, id) => {
+      const entity = await getEntity(tx, id);
+      return entity === undefined ? [] : [{ key: entity.name }];
+    }),
+  }),
+  route(identityEntityId, {
+    read: async ({ tx, env, fields }) => show(tx, env, await getEntity(tx, fields.id)),
+    update: ({ tx, env, fields }) => changeById(tx, env, fields.id, fields),
+    delete: async ({ env, tx, fields }) => remove(env, tx, await getEntity(tx, fields.id)),
+  }),
+  route(identityEntityName, {
+    read: async ({ tx, env, fields }) => show(tx, env, await entityByName(tx, fields.name)),
+    update: async ({ tx, env, fields }) =>
+      save(tx, env, checkedId(await entityByName(tx, fields.name), fields.id), fields),
+    delete: async ({ env, tx, fields }) => remove(env, tx, await entityByName(tx, fields.name)),
+  }),
+  route(identityEntityBatchDelete, { update: batchDelete }),
+];
+
+type Given = Omit<Context<typeof identityEntity>['fields'], 'id'>;
 
 async function changeById(tx: Tx, env: Env, id: string, given: Given): Promise<Response> {
   const before = await getEntity(tx, id);

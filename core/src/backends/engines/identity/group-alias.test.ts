@@ -3,18 +3,15 @@ import { test } from 'node:test';
 import { joinExternalGroup } from '../../../model/identity/group.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { identityWorld, refused } from '../../../testing/backends/identity.ts';
-import { groupIdRoute, groupIdsRoute, groupRoute } from './group.ts';
-import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
-import { lookupGroupRoute } from './lookup.ts';
 
 const TIMES = { creation_time: '2024-01-01T00:00:00Z', last_update_time: '2024-01-01T00:00:00Z' };
 const MOUNT = { mount_accessor: 'up_1', mount_path: 'auth/userpass/', mount_type: 'userpass' };
 
 test('a group gets an alias, and shows it wherever Vault does', async () => {
   const { call, write, read, made, keys } = await identityWorld();
-  const group = await made(groupRoute, { name: 'admins', type: 'external' });
+  const group = await made('group', { name: 'admins', type: 'external' });
   const given = { name: 'cn=admins', mount_accessor: 'up_1', canonical_id: group };
-  const answer = await write(groupAliasRoute, given);
+  const answer = await write('group-alias', given);
   const id = String(answer?.['id']);
   assert.deepEqual(answer, { canonical_id: group, id });
   const shown = {
@@ -26,54 +23,54 @@ test('a group gets an alias, and shows it wherever Vault does', async () => {
     metadata: null,
     name: 'cn=admins',
   };
-  assert.deepEqual(await read(groupAliasIdRoute, { id }), {
+  assert.deepEqual(await read('group-alias/id/{id}', { id }), {
     ...shown,
     custom_metadata: null,
     local: false,
     namespace_id: 'root',
   });
-  assert.deepEqual((await read(groupIdRoute, { id: group }))?.['alias'], shown);
-  const rows = (await call(groupIdsRoute, 'list')).data?.['key_info'] as Record<string, unknown>;
+  assert.deepEqual((await read('group/id/{id}', { id: group }))?.['alias'], shown);
+  const rows = (await call('group/id', 'list')).data?.['key_info'] as Record<string, unknown>;
   assert.deepEqual(rows[group], {
     alias: { id, ...MOUNT, name: 'cn=admins' },
     name: 'admins',
     num_member_entities: 0,
     num_parent_groups: 0,
   });
-  assert.deepEqual(await keys(groupAliasIdsRoute), [id]);
+  assert.deepEqual(await keys('group-alias/id'), [id]);
   for (const query of [{ alias_id: id }, { alias_name: 'CN=Admins', alias_mount_accessor: 'up_1' }]) {
-    assert.equal((await write(lookupGroupRoute, query))?.['id'], group);
+    assert.equal((await write('lookup/group', query))?.['id'], group);
   }
-  assert.deepEqual(await call(groupAliasRoute, 'update', { body: { id, ...given } }), { status: 204 });
+  assert.deepEqual(await call('group-alias', 'update', { body: { id, ...given } }), { status: 204 });
 });
 
 test('an alias without a group creates one; it is renamed, moved and deleted', async () => {
   const { call, write, read, keys, made } = await identityWorld();
-  const fresh = await write(groupAliasRoute, { name: 'x', mount_accessor: 'up_1' });
+  const fresh = await write('group-alias', { name: 'x', mount_accessor: 'up_1' });
   const [id, first] = [String(fresh?.['id']), String(fresh?.['canonical_id'])];
-  assert.equal((await read(groupIdRoute, { id: first }))?.['type'], 'external');
-  await write(groupAliasIdRoute, { name: 'y', mount_accessor: 'up_2' }, { id });
-  assert.equal((await read(groupAliasIdRoute, { id }))?.['mount_path'], 'auth/other/');
-  const second = await made(groupRoute, { name: 'second', type: 'external' });
-  const old = await made(groupAliasRoute, { name: 'old', mount_accessor: 'up_1', canonical_id: second });
-  await write(groupAliasRoute, { id, name: 'y', mount_accessor: 'up_2', canonical_id: second });
-  assert.deepEqual((await read(groupIdRoute, { id: first }))?.['alias'], {});
-  assert.equal((await read(groupAliasIdRoute, { id }))?.['canonical_id'], second);
-  assert.equal(await read(groupAliasIdRoute, { id: old }), undefined);
-  assert.deepEqual(await call(groupAliasIdRoute, 'delete', { path: { id } }), { status: 204 });
-  assert.deepEqual(await call(groupAliasIdRoute, 'delete', { path: { id } }), {
+  assert.equal((await read('group/id/{id}', { id: first }))?.['type'], 'external');
+  await write('group-alias/id/{id}', { name: 'y', mount_accessor: 'up_2' }, { id });
+  assert.equal((await read('group-alias/id/{id}', { id }))?.['mount_path'], 'auth/other/');
+  const second = await made('group', { name: 'second', type: 'external' });
+  const old = await made('group-alias', { name: 'old', mount_accessor: 'up_1', canonical_id: second });
+  await write('group-alias', { id, name: 'y', mount_accessor: 'up_2', canonical_id: second });
+  assert.deepEqual((await read('group/id/{id}', { id: first }))?.['alias'], {});
+  assert.equal((await read('group-alias/id/{id}', { id }))?.['canonical_id'], second);
+  assert.equal(await read('group-alias/id/{id}', { id: old }), undefined);
+  assert.deepEqual(await call('group-alias/id/{id}', 'delete', { path: { id } }), { status: 204 });
+  assert.deepEqual(await call('group-alias/id/{id}', 'delete', { path: { id } }), {
     status: 204,
     warnings: [nothingEndedWarning('alias')],
   });
-  assert.deepEqual(await keys(groupAliasIdsRoute), []);
-  assert.deepEqual((await read(groupIdRoute, { id: second }))?.['alias'], {});
+  assert.deepEqual(await keys('group-alias/id'), []);
+  assert.deepEqual((await read('group/id/{id}', { id: second }))?.['alias'], {});
 });
 
 test('invalid group aliases are refused', async () => {
   const { store, write, made } = await identityWorld();
-  const internal = await made(groupRoute, { name: 'internal' });
-  await made(groupAliasRoute, { name: 'taken', mount_accessor: 'up_1' });
-  const other = await made(groupAliasRoute, { name: 'other', mount_accessor: 'up_1' });
+  const internal = await made('group', { name: 'internal' });
+  await made('group-alias', { name: 'taken', mount_accessor: 'up_1' });
+  const other = await made('group-alias', { name: 'other', mount_accessor: 'up_1' });
   const before = store.dump();
   const x = { name: 'x', mount_accessor: 'up_1' };
   for (const [body, message] of [
@@ -86,7 +83,7 @@ test('invalid group aliases are refused', async () => {
     [{ ...x, name: 'TAKEN' }, /^combination of mount and group alias name is already in use$/],
     [{ ...x, id: other, name: 'taken' }, /^combination of mount and group alias name is already in use$/],
   ] as const) {
-    await assert.rejects(write(groupAliasRoute, body), refused(message), JSON.stringify(body));
+    await assert.rejects(write('group-alias', body), refused(message), JSON.stringify(body));
   }
   assert.deepEqual(store.dump(), before);
 });
@@ -94,16 +91,16 @@ test('invalid group aliases are refused', async () => {
 test('a write with empty members empties an internal group, and leaves an external one to the logins', async () => {
   const { write, read, made, entity, store } = await identityWorld();
   const ann = await entity('ann');
-  const internal = await made(groupRoute, { policies: 'a', member_entity_ids: [ann] });
-  const external = await made(groupRoute, { policies: 'a', type: 'external' });
+  const internal = await made('group', { policies: 'a', member_entity_ids: [ann] });
+  const external = await made('group', { policies: 'a', type: 'external' });
   await store.transact(async (tx) => joinExternalGroup(tx, ann, external));
   for (const empty of [null, []]) {
     for (const [id, members] of [
       [internal, []],
       [external, [ann]],
     ] as const) {
-      await write(groupIdRoute, { policies: empty, member_entity_ids: empty }, { id });
-      const shown = await read(groupIdRoute, { id });
+      await write('group/id/{id}', { policies: empty, member_entity_ids: empty }, { id });
+      const shown = await read('group/id/{id}', { id });
       assert.deepEqual([shown?.['policies'] ?? [], shown?.['member_entity_ids'] ?? []], [[], members]);
     }
   }

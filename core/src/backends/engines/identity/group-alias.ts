@@ -18,7 +18,7 @@ import {
   saveGroup,
 } from '../../../model/identity/group.ts';
 import { GROUP_ALIASES } from '../../../model/identity/keys.ts';
-import { type Context, route, withSubject } from '../../../model/logical/context.ts';
+import { type Context, type Route, route, withSubject } from '../../../model/logical/context.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import { SHARED_SUBJECT, type Subject, unknownMount } from '../../../model/logical/subject.ts';
@@ -30,47 +30,47 @@ import { groupAliasInfo, mountsOf, shownGroupAlias } from './shown.ts';
 
 type Call = Context<typeof identityGroupAlias>;
 
-export const groupAliasRoute = withSubject(
-  route(identityGroupAlias, {
-    update: (call) => (call.fields.id ? changeById(call, call.fields.id) : save(call, undefined)),
+export const groupAliasRoutes: readonly Route[] = [
+  withSubject(
+    route(identityGroupAlias, {
+      update: (call) => (call.fields.id ? changeById(call, call.fields.id) : save(call, undefined)),
+    }),
+    subject,
+  ),
+  route(identityGroupAliasIds, {
+    list: pagedListHandler(GROUP_ALIASES, async (tx, id) => {
+      const group = await groupByAliasId(tx, id);
+      return group?.alias === undefined
+        ? []
+        : [{ key: id, info: groupAliasInfo(await mountsOf(tx, [group.alias]), group.alias, group.id) }];
+    }),
   }),
-  subject,
-);
-
-export const groupAliasIdsRoute = route(identityGroupAliasIds, {
-  list: pagedListHandler(GROUP_ALIASES, async (tx, id) => {
-    const group = await groupByAliasId(tx, id);
-    return group?.alias === undefined
-      ? []
-      : [{ key: id, info: groupAliasInfo(await mountsOf(tx, [group.alias]), group.alias, group.id) }];
-  }),
-});
-
-export const groupAliasIdRoute = withSubject(
-  route(identityGroupAliasId, {
-    read: async ({ tx, fields }) => {
-      const group = await groupByAliasId(tx, fields.id);
-      if (group?.alias === undefined) return {};
-      const shown = shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id);
-      return {
-        data: {
-          ...shown,
-          custom_metadata: null,
-          local: group.alias.local === true,
-          namespace_id: namespaceId(tx.namespace),
-        },
-      };
-    },
-    update: (call) => changeById(call, call.fields.id),
-    delete: async ({ tx, fields }) => {
-      const group = await groupByAliasId(tx, fields.id);
-      if (group === undefined) return warned([nothingEndedWarning('alias')]);
-      await saveGroup(tx, withoutAlias(group), group);
-      return NO_CONTENT;
-    },
-  }),
-  subject,
-);
+  withSubject(
+    route(identityGroupAliasId, {
+      read: async ({ tx, fields }) => {
+        const group = await groupByAliasId(tx, fields.id);
+        if (group?.alias === undefined) return {};
+        const shown = shownGroupAlias(await mountsOf(tx, [group.alias]), group.alias, group.id);
+        return {
+          data: {
+            ...shown,
+            custom_metadata: null,
+            local: group.alias.local === true,
+            namespace_id: namespaceId(tx.namespace),
+          },
+        };
+      },
+      update: (call) => changeById(call, call.fields.id),
+      delete: async ({ tx, fields }) => {
+        const group = await groupByAliasId(tx, fields.id);
+        if (group === undefined) return warned([nothingEndedWarning('alias')]);
+        await saveGroup(tx, withoutAlias(group), group);
+        return NO_CONTENT;
+      },
+    }),
+    subject,
+  ),
+];
 
 /**
  * Classifies a request as local or shared for performance replication. An alias is part of its group, and always replicated. Only

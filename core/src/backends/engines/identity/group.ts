@@ -23,7 +23,7 @@ import {
 } from '../../../model/identity/group.ts';
 import { GROUPS } from '../../../model/identity/keys.ts';
 import { allEnforcements } from '../../../model/identity/mfa/enforcements.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { nothingEndedWarning } from '../../../model/logical/ended.ts';
 import { NO_CONTENT, type Response, warned } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -37,54 +37,45 @@ type Call = Pick<Context, 'tx' | 'env' | 'caller' | 'useFeature'>;
 const IDLE_MEMBERS =
   'Members from outside this namespace and its ancestors get the policies of this group only while group_policy_application_mode is "any".';
 
-export const groupRoute = route(identityGroup, {
-  update: async (call) => {
-    const { tx, env, fields } = call;
-    if (fields.id !== undefined && fields.id !== '') return changeById(call, fields.id, fields);
-    const named = fields.name ? await groupByName(tx, fields.name, paceOf(env)) : undefined;
-    return save(call, named, fields);
-  },
-});
-
-export const groupIdsRoute = route(identityGroupIds, {
-  list: pagedListHandler(GROUPS, async (tx, id, pace) => {
-    const group = await getGroup(tx, id, pace);
-    return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group, pace) }];
+export const groupRoutes: readonly Route[] = [
+  route(identityGroup, {
+    update: async (call) => {
+      const { tx, env, fields } = call;
+      if (fields.id !== undefined && fields.id !== '') return changeById(call, fields.id, fields);
+      const named = fields.name ? await groupByName(tx, fields.name, paceOf(env)) : undefined;
+      return save(call, named, fields);
+    },
   }),
-});
-
-export const groupNamesRoute = route(identityGroupNames, {
-  list: pagedListHandler(GROUPS, async (tx, id) => {
-    const group = await groupHead(tx, id);
-    return group === undefined ? [] : [{ key: group.name }];
+  route(identityGroupIds, {
+    list: pagedListHandler(GROUPS, async (tx, id, pace) => {
+      const group = await getGroup(tx, id, pace);
+      return group === undefined ? [] : [{ key: id, info: await groupInfo(tx, group, pace) }];
+    }),
   }),
-});
+  route(identityGroupNames, {
+    list: pagedListHandler(GROUPS, async (tx, id) => {
+      const group = await groupHead(tx, id);
+      return group === undefined ? [] : [{ key: group.name }];
+    }),
+  }),
+  route(identityGroupId, {
+    read: async ({ tx, env, fields }) => show(tx, env, await getGroup(tx, fields.id, paceOf(env))),
+    update: (call) => changeById(call, call.fields.id, call.fields),
+    delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id, paceOf(env))),
+  }),
+  route(identityGroupName, {
+    read: async ({ tx, env, fields }) => show(tx, env, await groupByName(tx, fields.name, paceOf(env))),
+    update: async (call) =>
+      save(
+        call,
+        checkedId(await groupByName(call.tx, call.fields.name, paceOf(call.env)), call.fields.id),
+        call.fields,
+      ),
+    delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name, paceOf(env))),
+  }),
+];
 
-export const groupIdRoute = route(identityGroupId, {
-  read: async ({ tx, env, fields }) => show(tx, env, await getGroup(tx, fields.id, paceOf(env))),
-  update: (call) => changeById(call, call.fields.id, call.fields),
-  delete: async ({ env, tx, fields }) => remove(env, tx, await getGroup(tx, fields.id, paceOf(env))),
-});
-
-export const groupNameRoute = route(identityGroupName, {
-  read: async ({ tx, env, fields }) => show(tx, env, await groupByName(tx, fields.name, paceOf(env))),
-  update: async (call) =>
-    save(
-      call,
-      checkedId(await groupByName(call.tx, call.fields.name, paceOf(call.env)), call.fields.id),
-      call.fields,
-    ),
-  delete: async ({ env, tx, fields }) => remove(env, tx, await groupByName(tx, fields.name, paceOf(env))),
-});
-
-type Given = {
-  readonly name: string | undefined;
-  readonly type: string | undefined;
-  readonly metadata: Readonly<Record<string, string>> | undefined;
-  readonly policies: readonly string[] | undefined;
-  readonly member_entity_ids: readonly string[] | undefined;
-  readonly member_group_ids: readonly string[] | undefined;
-};
+type Given = Omit<Context<typeof identityGroup>['fields'], 'id'>;
 
 async function changeById(call: Call, id: string, given: Given): Promise<Response> {
   const before = await getGroup(call.tx, id, paceOf(call.env));

@@ -4,32 +4,33 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { entityByAliasId, entityByFactors, entityByName, getEntity } from '../../../model/identity/entity.ts';
 import { getGroup, groupByAliasId, groupByFactors, groupByName } from '../../../model/identity/group.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { shownEntity, shownGroup } from './shown.ts';
 
-export const lookupEntityRoute = route(identityLookupEntity, {
-  update: async ({ tx, env, fields }) => {
-    const entity = await findBy(fields, {
-      id: (id) => getEntity(tx, id),
-      name: (name) => entityByName(tx, name),
-      aliasId: (id) => entityByAliasId(tx, id),
-      factors: (accessor, name) => entityByFactors(tx, accessor, name),
-    });
-    return entity === undefined ? {} : shownEntity(tx, entity, paceOf(env));
-  },
-});
-
-export const lookupGroupRoute = route(identityLookupGroup, {
-  update: async ({ tx, env, fields }) => {
-    const group = await findBy(fields, {
-      id: (id) => getGroup(tx, id, paceOf(env)),
-      name: (name) => groupByName(tx, name, paceOf(env)),
-      aliasId: (id) => groupByAliasId(tx, id),
-      factors: (accessor, name) => groupByFactors(tx, accessor, name),
-    });
-    return group === undefined ? {} : shownGroup(tx, group, paceOf(env));
-  },
-});
+export const lookupRoutes: readonly Route[] = [
+  route(identityLookupEntity, {
+    update: async ({ tx, env, fields }) => {
+      const entity = await findBy(fields, {
+        id: (id) => getEntity(tx, id),
+        name: (name) => entityByName(tx, name),
+        aliasId: (id) => entityByAliasId(tx, id),
+        factors: (accessor, name) => entityByFactors(tx, accessor, name),
+      });
+      return entity === undefined ? {} : shownEntity(tx, entity, paceOf(env));
+    },
+  }),
+  route(identityLookupGroup, {
+    update: async ({ tx, env, fields }) => {
+      const group = await findBy(fields, {
+        id: (id) => getGroup(tx, id, paceOf(env)),
+        name: (name) => groupByName(tx, name, paceOf(env)),
+        aliasId: (id) => groupByAliasId(tx, id),
+        factors: (accessor, name) => groupByFactors(tx, accessor, name),
+      });
+      return group === undefined ? {} : shownGroup(tx, group, paceOf(env));
+    },
+  }),
+];
 
 type Finders<T> = Readonly<
   Record<'id' | 'name' | 'aliasId', (value: string) => T> & { factors: (accessor: string, name: string) => T }

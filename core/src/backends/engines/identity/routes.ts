@@ -1,63 +1,52 @@
 /** Every endpoint of the identity store. */
+
 import type { Route } from '../../../model/logical/context.ts';
-import {
-  entityBatchDeleteRoute,
-  entityIdRoute,
-  entityIdsRoute,
-  entityNameRoute,
-  entityNamesRoute,
-  entityRoute,
-} from './entity.ts';
-import { entityAliasIdRoute, entityAliasIdsRoute, entityAliasRoute, oldAliasRoutes } from './entity-alias.ts';
+import { entityRoutes } from './entity.ts';
+import { entityAliasRoutes } from './entity-alias.ts';
 import { entityMergeRoute } from './entity-merge.ts';
-import { groupIdRoute, groupIdsRoute, groupNameRoute, groupNamesRoute, groupRoute } from './group.ts';
-import { groupAliasIdRoute, groupAliasIdsRoute, groupAliasRoute } from './group-alias.ts';
-import { lookupEntityRoute, lookupGroupRoute } from './lookup.ts';
+import { groupRoutes } from './group.ts';
+import { groupAliasRoutes } from './group-alias.ts';
+import { lookupRoutes } from './lookup.ts';
 import { enforcementRoutes } from './mfa/enforcement.ts';
 import { enrollmentRoutes } from './mfa/enrollment.ts';
 import { methodRoutes } from './mfa/method.ts';
 import { oidcConfigRoute } from './oidc/config.ts';
 import { oidcIntrospectRoute } from './oidc/introspect.ts';
-import { oidcKeyRotateRoute, oidcKeyRoute, oidcKeysRoute } from './oidc/key.ts';
-import { providerRoutes } from './oidc/provider/routes.ts';
-import { oidcRoleRoute, oidcRolesRoute } from './oidc/role.ts';
+import { oidcKeyRoutes } from './oidc/key.ts';
+import { assignmentRoutes } from './oidc/provider/assignment.ts';
+import { authorizeRoutes } from './oidc/provider/authorize.ts';
+import { clientRoutes } from './oidc/provider/client.ts';
+import { providerEntryRoutes } from './oidc/provider/provider.ts';
+import { scopeRoutes } from './oidc/provider/scope.ts';
+import { tokenRoute } from './oidc/provider/token.ts';
+import { userinfoRoute } from './oidc/provider/userinfo.ts';
+import { wellKnownRoutes } from './oidc/provider/well-known.ts';
+import { oidcRoleRoutes } from './oidc/role.ts';
 import { oidcTokenRoute } from './oidc/token.ts';
-import { oidcConfigurationRoute, oidcPublicKeysRoute } from './oidc/well-known.ts';
+import { oidcWellKnownRoutes } from './oidc/well-known.ts';
 
 export const identityRoutes: readonly Route[] = [
-  entityAliasIdRoute,
-  entityAliasIdsRoute,
-  entityAliasRoute,
-  entityBatchDeleteRoute,
-  entityIdRoute,
-  entityIdsRoute,
   entityMergeRoute,
-  entityNameRoute,
-  entityNamesRoute,
-  entityRoute,
-  groupAliasIdRoute,
-  groupAliasIdsRoute,
-  groupAliasRoute,
-  groupIdRoute,
-  groupIdsRoute,
-  groupNameRoute,
-  groupNamesRoute,
-  groupRoute,
-  lookupEntityRoute,
-  lookupGroupRoute,
+  ...entityRoutes,
+  ...groupAliasRoutes,
+  ...groupRoutes,
+  ...lookupRoutes,
   ...enforcementRoutes,
   ...enrollmentRoutes,
   ...methodRoutes,
-  ...oldAliasRoutes,
+  ...entityAliasRoutes,
   oidcConfigRoute,
-  oidcConfigurationRoute,
+  ...oidcWellKnownRoutes,
   oidcIntrospectRoute,
-  oidcKeyRotateRoute,
-  oidcKeyRoute,
-  oidcKeysRoute,
-  oidcPublicKeysRoute,
-  oidcRoleRoute,
-  oidcRolesRoute,
+  ...oidcKeyRoutes,
+  ...oidcRoleRoutes,
   oidcTokenRoute,
-  ...providerRoutes,
+  ...assignmentRoutes,
+  ...authorizeRoutes,
+  ...clientRoutes,
+  ...wellKnownRoutes,
+  ...providerEntryRoutes,
+  ...scopeRoutes,
+  tokenRoute,
+  userinfoRoute,
 ];

@@ -1,6 +1,9 @@
-/** <mount>/data/<path>: reading, writing, patching and soft deletion of versions. */
+/**
+ * <mount>/data/<path>: reading, writing, patching and soft deletion of versions. <mount>/subkeys/<path> reads the structure of a
+ * version without its values.
+ */
 
-import { kvV2Data, type kvV2Subkeys } from '@holdfast/api/endpoints/kv-v2';
+import { kvV2Data, kvV2Subkeys } from '@holdfast/api/endpoints/kv-v2';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { badRequest, notFound } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
@@ -16,7 +19,7 @@ import {
   withNewVersion,
 } from './history.ts';
 import { rootWarning } from './invalid-path.ts';
-import { mergePatch } from './merge-patch.ts';
+import { mergePatch, withoutValues } from './merge-patch.ts';
 import {
   dropVersions,
   loadHistory,
@@ -29,8 +32,10 @@ import { loadSettings, type Settings } from './settings.ts';
 
 type Call = Context<typeof kvV2Data>;
 
+export const kvV2SubkeysRoute = route(kvV2Subkeys, { read: readSubkeys });
+
 /** Responds with the metadata of the requested version, and under `field` with what `load` returns for its number. */
-export async function readVersion(
+async function readVersion(
   call: Call | Context<typeof kvV2Subkeys>,
   field: 'data' | 'subkeys',
   load: (number: number) => Promise<unknown>,
@@ -132,3 +137,11 @@ export const kvV2DataRoute = route(
   { read, update, patch, delete: remove },
   async (call) => (await loadHistory(call, call.fields.path)) !== undefined,
 );
+
+async function readSubkeys(call: Context<typeof kvV2Subkeys>): Promise<Response> {
+  const { fields, env } = call;
+  return readVersion(call, 'subkeys', async (number) => {
+    const document = await loadVersion(call, fields.path, number);
+    return runPaced(withoutValues(document ?? {}, Math.max(0, fields.depth ?? 0)), paceOf(env));
+  });
+}

@@ -1,8 +1,16 @@
-/** Settings that hold for a whole KV v2 mount, stored at `config`. */
+/** <mount>/config: the settings that hold for a whole KV v2 mount, stored at `config`. */
 
 import { kvV2Config } from '@holdfast/api/endpoints/kv-v2';
 import { goDuration, seconds } from '../../../base/time.ts';
-import { defaultsOf, type Entry, rowsOf } from '../../../model/logical/field-table.ts';
+import { route } from '../../../model/logical/context.ts';
+import {
+  defaultsOf,
+  type Entry,
+  rowsOf,
+  shownFields,
+  withGiven,
+} from '../../../model/logical/field-table.ts';
+import { NO_CONTENT } from '../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { checkMaxVersions } from './numbers.ts';
@@ -32,10 +40,19 @@ export const DEFAULT_SETTINGS = defaultsOf(SETTINGS_FIELDS);
 
 const KEY = 'config';
 
+export const kvV2ConfigRoute = route(kvV2Config, {
+  read: async ({ view }) => ({ data: shownFields(SETTINGS_FIELDS, await loadSettings(view)) }),
+  async update(call) {
+    const { view, given } = call;
+    if (given.size > 0) storeSettings(view, withGiven(SETTINGS_FIELDS, await loadSettings(view), call));
+    return NO_CONTENT;
+  },
+});
+
 export async function loadSettings(view: ReadTx): Promise<Settings> {
   return (await getFrozenJson<Settings>(view, KEY)) ?? DEFAULT_SETTINGS;
 }
 
-export function storeSettings(view: Tx, settings: Settings): void {
+function storeSettings(view: Tx, settings: Settings): void {
   putJson(view, KEY, settings);
 }

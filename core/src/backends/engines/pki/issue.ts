@@ -41,35 +41,30 @@ export const issueRoutes: readonly Route[] = [
 
 type LeafCall = Call<typeof pkiIssue>;
 
+/** The settings of a role that apply to sign-verbatim. */
+const VERBATIM_SETTINGS = [
+  'ttl',
+  'max_ttl',
+  'generate_lease',
+  'no_store',
+  'no_store_metadata',
+  'not_after_bound',
+  'not_before_duration',
+  'issuer_ref',
+  'basic_constraints_valid_for_non_ca',
+] as const;
+
 async function namedRole(call: LeafCall): Promise<Role> {
   return roleOfCaller(await requireRole(call.view, call.fields.role), call);
 }
 
 async function verbatimRole(call: Call<typeof pkiSignVerbatim>): Promise<Role> {
   const open = openRole();
-  const {
-    ttl,
-    max_ttl,
-    generate_lease,
-    no_store,
-    no_store_metadata,
-    not_after_bound,
-    not_before_duration,
-    issuer_ref,
-    basic_constraints_valid_for_non_ca,
-  } = call.fields.role ? await requireRole(call.view, call.fields.role) : open;
+  const named = call.fields.role ? await requireRole(call.view, call.fields.role) : open;
   const role = {
     ...open,
     ...withRequested({ ...USAGE_FIELDS, ...SIGNATURE_FIELDS }, open, call),
-    ttl,
-    max_ttl,
-    generate_lease,
-    no_store,
-    no_store_metadata,
-    not_after_bound,
-    not_before_duration,
-    issuer_ref,
-    basic_constraints_valid_for_non_ca,
+    ...Object.fromEntries(VERBATIM_SETTINGS.map((name) => [name, named[name]])),
   };
   checkUsageIds(role);
   checkUsageNames(role);

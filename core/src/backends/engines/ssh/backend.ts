@@ -11,11 +11,11 @@ import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { authorityRoutes } from './authority.ts';
 import { KEY } from './issuer.ts';
 import { issuerRoutes } from './issuers.ts';
-import { credsRoute, lookupRoute, PASSWORDS, revivedPassword, revokePassword, verifyRoute } from './otp.ts';
+import { otpRoutes, PASSWORDS, revivedPassword, revokePassword } from './otp.ts';
 import { DEFAULT_ISSUER, ISSUERS, lostPasswords } from './put-back.ts';
 import { recoverIssuers, restoreIssuers, sshRecovery } from './recovery.ts';
 import { ROLES, ZERO_ADDRESS } from './role.ts';
-import { roleRoute, rolesRoute, zeroAddressRoute } from './roles.ts';
+import { roleRoutes } from './roles.ts';
 import { issueRoute, signRoute } from './sign.ts';
 
 const SERVING: Serving = { inSnapshots: /^(?:roles|issuers?|config)(?:\/[^/]+)?$/, onWorkers: /^sign\// };
@@ -53,12 +53,8 @@ export const sshBackend: Backend = {
   keys: sshKeys,
   events: sshEvents,
   routes: served(SERVING, [
-    rolesRoute,
-    roleRoute,
-    zeroAddressRoute,
-    credsRoute,
-    lookupRoute,
-    verifyRoute,
+    ...roleRoutes,
+    ...otpRoutes,
     signRoute,
     issueRoute,
     ...authorityRoutes,

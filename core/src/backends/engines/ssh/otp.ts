@@ -10,7 +10,7 @@ import type { Env } from '../../../base/env.ts';
 import { uuid } from '../../../base/ids.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { refuseSingleUseInCopy } from '../../../base/single-use.ts';
-import { route } from '../../../model/logical/context.ts';
+import { type Route, route } from '../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../model/logical/external-call.ts';
 import type { FindRevived } from '../../../model/logical/lost-writes.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -31,59 +31,59 @@ export type Password = {
 
 export const PASSWORDS = 'otp/';
 
-export const credsRoute = route(sshCreds, {
-  async update({ view, env, fields, defaultLeaseTtlMs, maxLeaseTtlMs }) {
-    const ip = addressOf(fields.ip);
-    const role = await getRole(view, fields.role);
-    if (role === undefined) throw badRequest(`Role "${fields.role}" not found`);
-    if (role.key_type !== 'otp')
-      throw badRequest(`role "${fields.role}" issues certificates: use sign/${fields.role}`);
-    const username = userOf(role, fields.username);
-    if (!covers(role, ip) && !(await zeroAddressRoles(view))?.includes(fields.role)) {
-      throw badRequest('Error validating IP: IP does not belong to role');
-    }
-    const key = uuid(env.entropy);
-    const entry = entryOf(env, key);
-    const ttlMs = Math.min(defaultLeaseTtlMs, maxLeaseTtlMs);
-    putJson(view, entry, {
-      ip,
-      username,
-      role: fields.role,
-      expireTime: env.clock.now() + ttlMs,
-      ...(env.copiedAt !== undefined && { creationTime: env.clock.now() }),
-    } satisfies Password);
-    return {
-      data: { ip, key, key_type: role.key_type, port: role.port, username },
-      lease: { ttlMs, maxTtlMs: ttlMs, renewable: false, internal: { entry } },
-    };
-  },
-});
-
-export const verifyRoute = route(sshVerify, {
-  async update({ view, env, fields: { otp = '' } }) {
-    // SSH helpers check their configuration with this value.
-    if (otp === 'verify-echo-request') return { data: { message: 'verify-echo-response' } };
-    const password = /^[0-9a-f-]{36}$/.test(otp)
-      ? await getJson<Password>(view, entryOf(env, otp))
-      : undefined;
-    if (password === undefined || password.expireTime <= env.clock.now()) throw badRequest('OTP not found');
-    refuseSingleUseInCopy(env, 'a one-time password', password.creationTime);
-    view.delete(entryOf(env, otp));
-    return { data: { ip: password.ip, role_name: password.role, username: password.username } };
-  },
-});
-
-export const lookupRoute = route(sshLookup, {
-  async update({ view, env, fields }) {
-    const ip = addressOf(fields.ip);
-    const covering: string[] = [];
-    for await (const [name, role] of eachRole(view, env)) {
-      if (role.key_type === 'otp' && covers(role, ip)) covering.push(name);
-    }
-    const roles = [...new Set([...covering, ...((await zeroAddressRoles(view)) ?? [])])];
-    return { data: { roles: roles.length === 0 ? null : roles } };
-  },
-});
+export const otpRoutes: readonly Route[] = [
+  route(sshCreds, {
+    async update({ view, env, fields, defaultLeaseTtlMs, maxLeaseTtlMs }) {
+      const ip = addressOf(fields.ip);
+      const role = await getRole(view, fields.role);
+      if (role === undefined) throw badRequest(`Role "${fields.role}" not found`);
+      if (role.key_type !== 'otp')
+        throw badRequest(`role "${fields.role}" issues certificates: use sign/${fields.role}`);
+      const username = userOf(role, fields.username);
+      if (!covers(role, ip) && !(await zeroAddressRoles(view))?.includes(fields.role)) {
+        throw badRequest('Error validating IP: IP does not belong to role');
+      }
+      const key = uuid(env.entropy);
+      const entry = entryOf(env, key);
+      const ttlMs = Math.min(defaultLeaseTtlMs, maxLeaseTtlMs);
+      putJson(view, entry, {
+        ip,
+        username,
+        role: fields.role,
+        expireTime: env.clock.now() + ttlMs,
+        ...(env.copiedAt !== undefined && { creationTime: env.clock.now() }),
+      } satisfies Password);
+      return {
+        data: { ip, key, key_type: role.key_type, port: role.port, username },
+        lease: { ttlMs, maxTtlMs: ttlMs, renewable: false, internal: { entry } },
+      };
+    },
+  }),
+  route(sshVerify, {
+    async update({ view, env, fields: { otp = '' } }) {
+      // SSH helpers check their configuration with this value.
+      if (otp === 'verify-echo-request') return { data: { message: 'verify-echo-response' } };
+      const password = /^[0-9a-f-]{36}$/.test(otp)
+        ? await getJson<Password>(view, entryOf(env, otp))
+        : undefined;
+      if (password === undefined || password.expireTime <= env.clock.now()) throw badRequest('OTP not found');
+      refuseSingleUseInCopy(env, 'a one-time password', password.creationTime);
+      view.delete(entryOf(env, otp));
+      return { data: { ip: password.ip, role_name: password.role, username: password.username } };
+    },
+  }),
+  route(sshLookup, {
+    async update({ view, env, fields }) {
+      const ip = addressOf(fields.ip);
+      const covering: string[] = [];
+      for await (const [name, role] of eachRole(view, env)) {
+        if (role.key_type === 'otp' && covers(role, ip)) covering.push(name);
+      }
+      const roles = [...new Set([...covering, ...((await zeroAddressRoles(view)) ?? [])])];
+      return { data: { roles: roles.length === 0 ? null : roles } };
+    },
+  }),
+];
 
 export function revokePassword(internal: Json, external: ExternalContext): Promise<void> {
   return external.write(async (view) => view.delete(String(internal['entry'])));

@@ -8,10 +8,8 @@ import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { autoRotation } from './auto-rotate.ts';
 import { backupRoutes } from './backup.ts';
-import { cacheConfigRoute } from './cache-config.ts';
 import { certificateRoutes } from './certificates.ts';
-import { keyConfigRoute } from './config.ts';
-import { configKeysRoute } from './config-keys.ts';
+import { configRoutes } from './config.ts';
 import { datakeyRoute } from './datakey.ts';
 import { decryptRoute } from './decrypt.ts';
 import { encryptRoute } from './encrypt.ts';
@@ -19,7 +17,7 @@ import { exportRoutes } from './export.ts';
 import { hmacRoutes } from './hmac.ts';
 import { keyImportRoute, keyImportVersionRoute } from './import.ts';
 import { KEYS } from './key.ts';
-import { keyRoute, keySoftDeleteRestoreRoute, keySoftDeleteRoute, keysRoute, keyTrimRoute } from './keys.ts';
+import { keyRoutes } from './keys.ts';
 import { transitPutBack } from './put-back.ts';
 import { recoverKey, restoreKey, transitRecovery } from './recovery.ts';
 import { rewrapRoute } from './rewrap.ts';
@@ -47,13 +45,9 @@ const transitEvents: EventSource = {
 };
 
 const transitRoutes: readonly Route[] = [
-  keysRoute,
-  keyRoute,
-  keyConfigRoute,
+  ...keyRoutes,
+  ...configRoutes,
   keyRotateRoute,
-  keyTrimRoute,
-  keySoftDeleteRoute,
-  keySoftDeleteRestoreRoute,
   keyImportRoute,
   keyImportVersionRoute,
   ...certificateRoutes,
@@ -66,8 +60,6 @@ const transitRoutes: readonly Route[] = [
   ...signRoutes,
   ...exportRoutes,
   ...backupRoutes,
-  configKeysRoute,
-  cacheConfigRoute,
   ...toolRoutes,
 ];
 

@@ -9,9 +9,8 @@ import { paceOf, runPaced, type Steps } from '../../../base/pace.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
-import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
-import { ItemFailure, internalError, userError } from './failure.ts';
+import { base64Bytes, ItemFailure, internalError, userError } from './failure.ts';
 import { deleteKey, getKey, type Key, keyName, putKey, putVersion, usableKey, versionsFrom } from './key.ts';
 import { hasRecovered } from './recovered.ts';
 import { fromVault, migratedEvent, toVault } from './vault-policy.ts';
@@ -39,16 +38,7 @@ async function backup({ env, view, fields }: Context<typeof transitBackup>): Pro
   return warnings.length > 0 ? { data, warnings } : { data };
 }
 
-type Restore = {
-  readonly env: Context['env'];
-  readonly view: Context['view'];
-  readonly fields: {
-    readonly backup: string | undefined;
-    readonly force: boolean;
-    readonly name: string | undefined;
-  };
-};
-
+type Restore = Context<typeof transitRestore> | Context<typeof transitRestoreNamed>;
 async function restore({ env, view, fields }: Restore): Promise<Response> {
   if ((fields.backup ?? '') === '') throw userError("'backup' must be supplied");
   const pace = paceOf(env);

@@ -1,8 +1,15 @@
-/** <mount>/keys/{name}/config. */
-import { transitKeyConfig } from '@holdfast/api/endpoints/transit-keys';
+/** The settings of one key (<mount>/keys/{name}/config) and of the mount (config/keys and cache-config). */
+
+import {
+  transitCacheConfig,
+  transitConfigKeys,
+  transitKeyConfig,
+} from '@holdfast/api/endpoints/transit-keys';
 import { sameJson } from '../../../base/json.ts';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import type { Response } from '../../../model/logical/request.ts';
+import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
+import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { autoRotatePeriod } from './create.ts';
 import { userError } from './failure.ts';
 import { type Key, putKey, requireStoredKey } from './key.ts';
@@ -10,7 +17,42 @@ import { shownKey } from './shown.ts';
 
 type Call = Context<typeof transitKeyConfig>;
 
-export const keyConfigRoute = route(transitKeyConfig, { update: configure });
+export type Config = { readonly disableUpsert: boolean };
+
+const KEYS_ENTRY = 'config/keys';
+
+/** A size that clients can set and read back, for compatibility. It has no effect, because the storage layer caches entries itself. */
+export type Cache = { readonly size: number };
+
+const CACHE_ENTRY = 'config/cache';
+export const CACHE_SIZE_MIN = 10;
+
+export const configRoutes: readonly Route[] = [
+  route(transitKeyConfig, { update: configure }),
+  route(transitConfigKeys, {
+    read: async ({ view }) => ({ data: { disable_upsert: await upsertDisabled(view) } }),
+    update: async ({ view, fields }) => {
+      const config: Config = { disableUpsert: fields.disable_upsert };
+      putJson(view, KEYS_ENTRY, config);
+      return { data: { disable_upsert: config.disableUpsert } };
+    },
+  }),
+  route(transitCacheConfig, {
+    read: async ({ view }) => ({ data: { size: (await getJson<Cache>(view, CACHE_ENTRY))?.size ?? 0 } }),
+    update: async ({ view, fields: { size } }) => {
+      if (size !== 0 && size < CACHE_SIZE_MIN) {
+        throw userError(`size must be 0 or a value greater or equal to ${CACHE_SIZE_MIN}`);
+      }
+      putJson(view, CACHE_ENTRY, { size } satisfies Cache);
+      return { data: { size } };
+    },
+  }),
+];
+
+/** Whether encrypting with an unknown key fails instead of creating it. */
+export async function upsertDisabled(view: ReadTx): Promise<boolean> {
+  return (await getJson<Config>(view, KEYS_ENTRY))?.disableUpsert ?? false;
+}
 
 async function configure(call: Call): Promise<Response> {
   const { view, fields } = call;

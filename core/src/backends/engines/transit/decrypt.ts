@@ -25,18 +25,16 @@ import { KEY_TYPES } from './key-type.ts';
 import { chosenRing, hasRecovered, withAmbiguity, withRecovered } from './recovered.ts';
 
 const NAMES = ['ciphertext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
+const REQUIRED = { name: 'ciphertext', missing: 'missing ciphertext to decrypt' };
 
 export const decryptRoute = route(transitDecrypt, { update: keyOperation(decrypt) });
 
 async function decrypt({ env, view, fields }: Context<typeof transitDecrypt>): Promise<Work> {
   const isBatch = fields.batch_input !== undefined;
   const { ciphertext = '', context, nonce, associated_data, padding_scheme } = fields;
-  if (!isBatch && ciphertext === '') throw userError('missing ciphertext to decrypt');
+  if (!isBatch && ciphertext === '') throw userError(REQUIRED.missing);
   const items = isBatch
-    ? await batchItems(env, fields.batch_input, NAMES, {
-        name: 'ciphertext',
-        missing: 'missing ciphertext to decrypt',
-      })
+    ? await batchItems(env, fields.batch_input, NAMES, REQUIRED)
     : single({ ciphertext, context, nonce, associated_data, padding_scheme });
   requireSameContext(items);
   const key = await requireKey(view, fields.name, 'encryption key not found');

@@ -12,7 +12,6 @@ import { isWritable } from '../../../model/mounts/layout.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { SharedWrite } from '../../../storage/barrier/set-keys.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { base64Bytes } from './base64.ts';
 import {
   attempt,
   batchItems,
@@ -24,9 +23,9 @@ import {
   single,
 } from './batch.ts';
 import { encryptItems, type Ring } from './cipher.ts';
-import { upsertDisabled } from './config-keys.ts';
+import { upsertDisabled } from './config.ts';
 import { type GeneratedKey, generateKey, type NewKey, putGenerated } from './create.ts';
-import { ItemFailure, userError } from './failure.ts';
+import { base64Bytes, ItemFailure, userError } from './failure.ts';
 import type { KeygenContext } from './generate-version.ts';
 import { getKey, getVersions, type Key, usableKey } from './key.ts';
 import { isKeyType, KEY_TYPES } from './key-type.ts';
@@ -35,6 +34,7 @@ import { paddingOf } from './padding.ts';
 type Call = Context<typeof transitEncrypt>;
 
 const NAMES = ['plaintext', 'context', 'nonce', 'associated_data', 'padding_scheme'];
+const REQUIRED = { name: 'plaintext', missing: 'missing plaintext to encrypt' };
 
 type EncryptInput = {
   /** The key to encrypt with, or the one to create first. */
@@ -74,18 +74,9 @@ async function read(call: Call): Promise<EncryptInput> {
   const { context, nonce, associated_data, padding_scheme } = fields;
   // Go's clients send null for a nil slice of bytes, and Vault encrypts it as the empty string.
   const plaintext = request.body['plaintext'] === null ? '' : fields.plaintext;
-  if (!isBatch && plaintext === undefined) throw userError('missing plaintext to encrypt');
+  if (!isBatch && plaintext === undefined) throw userError(REQUIRED.missing);
   const items = isBatch
-    ? await batchItems(
-        env,
-        fields.batch_input,
-        NAMES,
-        {
-          name: 'plaintext',
-          missing: 'missing plaintext to encrypt',
-        },
-        fields.key_version,
-      )
+    ? await batchItems(env, fields.batch_input, NAMES, REQUIRED, fields.key_version)
     : single({ plaintext, context, nonce, associated_data, padding_scheme }, fields.key_version);
   requireSameContext(items);
   const key = await usableKey(view, fields.name);

@@ -4,10 +4,9 @@ import { type Bytes, EMPTY, equalConstantTime, fromBase64, toBase64 } from '../.
 import type { HashAlgorithm } from '../../../base/keys.ts';
 import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { base64Bytes } from './base64.ts';
 import { attempt, type Item, inSteps, isLarge, itemsResponse, single, textItems } from './batch.ts';
 import { PREFIX, type Ring, versioned, versionOf, versionsNamed } from './cipher.ts';
-import { ItemFailure, userError } from './failure.ts';
+import { base64Bytes, ItemFailure, userError } from './failure.ts';
 import { getVersions, type Key, type KeyVersion, requireKey } from './key.ts';
 import { keyOperation, type Work } from './key-operation.ts';
 import { withRecovered } from './recovered.ts';

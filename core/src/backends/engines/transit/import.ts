@@ -7,10 +7,9 @@ import { type Context, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
-import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
 import { autoRotatePeriod, blankKey } from './create.ts';
-import { ItemFailure, internalError, userError } from './failure.ts';
+import { base64Bytes, ItemFailure, internalError, userError } from './failure.ts';
 import { privateHalf } from './generate-version.ts';
 import {
   getKey,
@@ -26,8 +25,6 @@ import { HMAC_KEY_BYTES_MAX, HMAC_KEY_BYTES_MIN, isKeyType, KEY_TYPES, type KeyT
 import { checkVersionLimit, isAlike, keyChangedError } from './rotate.ts';
 import { isOfType } from './vault-policy.ts';
 import { getWrappingKey, oaepHash, unwrapKey, type WrappingKey } from './wrapping-key.ts';
-
-const HMAC_KEY_BYTES = 32;
 
 /** The material being imported, and its key as it was when the request arrived. */
 type Given = { readonly key: Key; readonly material: Material };
@@ -108,12 +105,7 @@ function importedKdf(type: KeyType): Key['kdf'] {
   return KEY_TYPES[type].keyBytes === COUNTER_KEY_BYTES ? 'counter' : 'hkdf';
 }
 
-type MaterialFields = {
-  readonly ciphertext: string | undefined;
-  readonly public_key: string | undefined;
-  readonly hash_function: string;
-};
-
+type MaterialFields = Pick<ImportCall['fields'], 'ciphertext' | 'public_key' | 'hash_function'>;
 async function givenMaterial(view: ReadTx, fields: MaterialFields, key: Key): Promise<Material> {
   const { ciphertext, public_key: publicPem = '', hash_function } = fields;
   if (ciphertext !== undefined) {
@@ -133,7 +125,7 @@ function failed(why: string): ItemFailure {
 }
 
 function commonFields(env: Env): Pick<KeyVersion, 'creationTime' | 'hmacKey'> {
-  return { creationTime: env.clock.now(), hmacKey: toBase64(env.entropy.bytes(HMAC_KEY_BYTES)) };
+  return { creationTime: env.clock.now(), hmacKey: toBase64(env.entropy.bytes(HMAC_KEY_BYTES_MIN)) };
 }
 
 function publicVersion(env: Env, key: Key, publicPem: string): KeyVersion {

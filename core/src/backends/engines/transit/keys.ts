@@ -6,12 +6,11 @@ import {
   transitKeys,
   transitKeyTrim,
 } from '@holdfast/api/endpoints/transit-keys';
-import { type Context, route } from '../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../model/logical/context.ts';
 import { withExternalCall } from '../../../model/logical/external-call.ts';
-import { pageOf } from '../../../model/logical/page.ts';
+import { namesIn } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { deleteUnknownItem } from '../../../replication/lost-items.ts';
-import { base64Bytes } from './base64.ts';
 import { attempt } from './batch.ts';
 import {
   autoRotatePeriod,
@@ -21,14 +20,14 @@ import {
   type NewKey,
   putGenerated,
 } from './create.ts';
-import { ItemFailure, userError } from './failure.ts';
+import { base64Bytes, ItemFailure, userError } from './failure.ts';
 import {
   deleteKey,
   deleteVersions,
   getKey,
+  KEYS,
   type Key,
   keyName,
-  listKeys,
   putKey,
   requireStoredKey,
 } from './key.ts';
@@ -38,19 +37,21 @@ import { shownKey } from './shown.ts';
 
 type Call = Context<typeof transitKey>;
 
-export const keysRoute = route(transitKeys, {
-  list: async ({ view, fields }) => ({ data: { keys: await listKeys(view, pageOf(fields)) } }),
-});
-
-export const keyRoute = route(transitKey, {
-  read,
-  update: withExternalCall({
-    prepare: requestedKey,
-    call: async (wanted, external) => wanted && (await generateKey(external, wanted)),
-    handle: create,
+export const keyRoutes: readonly Route[] = [
+  route(transitKeys, { list: namesIn(KEYS) }),
+  route(transitKey, {
+    read,
+    update: withExternalCall({
+      prepare: requestedKey,
+      call: async (wanted, external) => wanted && (await generateKey(external, wanted)),
+      handle: create,
+    }),
+    delete: remove,
   }),
-  delete: remove,
-});
+  route(transitKeyTrim, { update: trim }),
+  route(transitKeySoftDelete, { delete: (call) => mark(call, true) }),
+  route(transitKeySoftDeleteRestore, { update: (call) => mark(call, false) }),
+];
 
 async function read(call: Call): Promise<Response> {
   const key = await getKey(call.view, call.fields.name);
@@ -104,20 +105,17 @@ async function remove(call: Call): Promise<Response> {
   return NO_CONTENT;
 }
 
-/** <mount>/keys/{name}/trim. */
-export const keyTrimRoute = route(transitKeyTrim, {
-  update: async (call) => {
-    const { view, fields } = call;
-    const key = await requireStoredKey(view, fields.name, 'invalid key name');
-    const first = fields.min_available_version;
-    if (first === undefined) throw userError('missing min_available_version');
-    checkTrim(key, first);
-    deleteVersions(view, key.name, Math.max(1, key.minAvailableVersion), first - 1);
-    const next = { ...key, minAvailableVersion: first };
-    putKey(view, next);
-    return shownKey(call, next);
-  },
-});
+async function trim(call: Context<typeof transitKeyTrim>): Promise<Response> {
+  const { view, fields } = call;
+  const key = await requireStoredKey(view, fields.name, 'invalid key name');
+  const first = fields.min_available_version;
+  if (first === undefined) throw userError('missing min_available_version');
+  checkTrim(key, first);
+  deleteVersions(view, key.name, Math.max(1, key.minAvailableVersion), first - 1);
+  const next = { ...key, minAvailableVersion: first };
+  putKey(view, next);
+  return shownKey(call, next);
+}
 
 function checkTrim(key: Key, first: number): void {
   if (first < key.minAvailableVersion) throw userError('minimum available version cannot be decremented');
@@ -146,9 +144,3 @@ async function mark(call: SoftDeleteCall, isDeleted: boolean): Promise<Response>
   putKey(view, next);
   return shownKey(call, next);
 }
-
-export const keySoftDeleteRoute = route(transitKeySoftDelete, { delete: (call) => mark(call, true) });
-
-export const keySoftDeleteRestoreRoute = route(transitKeySoftDeleteRestore, {
-  update: (call) => mark(call, false),
-});

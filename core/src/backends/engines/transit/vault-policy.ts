@@ -21,6 +21,7 @@ import type { Steps } from '../../../base/pace.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import { pem } from '../../../base/x509/pem.ts';
 import { eachVaultRow, type Values } from '../../../model/logical/field-table.ts';
+import type { Json } from '../../../model/logical/request.ts';
 import { blankKey } from './create.ts';
 import { internalError } from './failure.ts';
 import { ed25519Point, ed25519PrivateKey, ed25519PublicKey, privateHalf } from './generate-version.ts';
@@ -34,8 +35,6 @@ import {
   type Versions,
 } from './key.ts';
 import { KEY_TYPES, type KeyType } from './key-type.ts';
-
-type Json = Readonly<Record<string, unknown>>;
 
 /** Vault's numbers of the types, and OpenBao's for the cipher that Vault lacks. */
 const TYPE_NUMBERS: { readonly [type in KeyType]: number } = {

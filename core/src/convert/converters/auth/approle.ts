@@ -24,8 +24,7 @@ import type { Converter, Item, Section } from '../../contract/converter.ts';
 import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
-import { renewedByMetadata } from './renewal.ts';
-import { tokenSettings } from './token-fields.ts';
+import { renewedByMetadata, tokenSettings } from './token-fields.ts';
 
 type Link = Pick<Role, 'name' | 'uuid' | 'localSecretIds'>;
 type Folders = { readonly secretIds: string; readonly accessors: string };

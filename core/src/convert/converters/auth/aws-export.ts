@@ -2,10 +2,12 @@
  * Exports an aws auth mount to Vault or OpenBao (the target). Entries of its identity access list and role tag deny list apply
  * until a tidy removes them, so the expired ones are exported too. The agenda is Holdfast's schedule of background tasks.
  */
+
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { seconds } from '../../../backends/accounts/schedule.ts';
 import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
 import { ACCESS_LIST, type AccessEntry } from '../../../backends/auth/aws/access-list.ts';
+import { canonicalArn } from '../../../backends/auth/aws/arn.ts';
 import { CERTIFICATES, type RegisteredCertificate } from '../../../backends/auth/aws/certificates.ts';
 import {
   CLIENT_CONFIG,
@@ -14,23 +16,55 @@ import {
   shownHeader,
 } from '../../../backends/auth/aws/client-config.ts';
 import { DENY_LIST, type DeniedTag, decodeTag } from '../../../backends/auth/aws/deny-list.ts';
+import type { Ec2Login } from '../../../backends/auth/aws/ec2-login.ts';
+import type { IamLogin } from '../../../backends/auth/aws/iam-login.ts';
 import {
   type AliasSettings,
   IDENTITY_CONFIG,
   type IdentityConfig,
 } from '../../../backends/auth/aws/identity-config.ts';
-import { type AuthType, ROLES } from '../../../backends/auth/aws/role.ts';
-import { STS_ROLES, type StsRole } from '../../../backends/auth/aws/sts-roles.ts';
-import { ACCESS_TIDY, DENY_TIDY, type Settings } from '../../../backends/auth/aws/tidy.ts';
+import { type AuthType, getRole, ROLE_FIELDS, ROLES, type Role } from '../../../backends/auth/aws/role.ts';
+import { INFERRED_TYPE } from '../../../backends/auth/aws/role-fields.ts';
+import { STS_ROLE_FIELDS, STS_ROLES, type StsRole } from '../../../backends/auth/aws/sts-roles.ts';
+import { ACCESS_TIDY, DENY_TIDY, type Settings, TIDY_FIELDS } from '../../../backends/auth/aws/tidy.ts';
 import { displayTime } from '../../../base/as-migrated.ts';
 import { toBase64, utf8 } from '../../../base/bytes.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
 import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
 import { entrySection } from '../entry-section.ts';
 import { STORED } from './aws.ts';
-import { awsLoginFields, roleFields } from './aws-role-export.ts';
+import { TWINS, VERSION_MAX } from './aws-role.ts';
 import { rewritten, strictCertificates } from './pem-export.ts';
+import { fieldsWithToken } from './token-fields-export.ts';
+
+/** Returns the `internal_data` and metadata with which the target renews a token of this method. */
+const awsLoginFields: NonNullable<Exporter['login']> = async ({ view }, { internal, metadata }) => {
+  // The cast is safe, because this backend's login stored the value.
+  const login = internal as IamLogin | Ec2Login | undefined;
+  const role = login && (await getRole(view, login.roleName));
+  if (login === undefined || role?.authType !== login.type)
+    throw new Unconvertible('the role of its login is unknown or deleted');
+  if (login.type === 'ec2') {
+    const { instanceId, region, accountId } = login.document;
+    return { internal_data: { instance_id: instanceId, region, account_id: accountId } };
+  }
+  const { principal, roleName } = login;
+  return {
+    internal_data: {
+      role_name: roleName,
+      role_id: metadata['role_id'] ?? role.id,
+      canonical_arn: canonicalArn(principal),
+      client_user_id: principal.uniqueId,
+      account_id: principal.accountId,
+      inferred_entity_id: role.inferredRegion === '' ? '' : principal.session,
+      inferred_aws_region: role.inferredRegion,
+    },
+    // Vault treats a token without it as that of an EC2 login.
+    metadata: { ...metadata, auth_type: login.type },
+  };
+};
 
 const TIME_TEXTS = { omitted: 'the texts of the times' };
 const UNFINISHED = refused('a rotation of its access key is pending; let it finish, and export again');
@@ -50,7 +84,7 @@ export const awsAuthExporter: Exporter = {
     entrySection({ keys: DENY_TIDY.settings, target: STORED.denyTidy }, 'mount', tidyFields),
     { keys: CERTIFICATES, path: CERTIFICATES, export: exportCertificate, ifLeftOut: 'nothing' },
     entrySection({ keys: STS_ROLES }, 'mount', (item) =>
-      fieldsOf(item.json<StsRole>(), { arn: 'sts_role', externalId: 'external_id' }),
+      fieldsOf(item.json<StsRole>(), decisionsOf(STS_ROLE_FIELDS)),
     ),
     entrySection({ keys: ROLES }, 'nothing', roleFields),
     entrySection({ keys: ACCESS_LIST, target: STORED.accessList }, 'mount', instanceFields),
@@ -60,6 +94,18 @@ export const awsAuthExporter: Exporter = {
   ],
   login: awsLoginFields,
 };
+
+async function roleFields(item: ExportItem): Promise<Json> {
+  const role = item.json<Role>();
+  const fields = await fieldsWithToken(item, role, TWINS, {
+    ...decisionsOf(ROLE_FIELDS),
+    id: 'role_id',
+    authType: 'auth_type',
+    boundPrincipalIds: 'bound_iam_principal_id_list',
+    hmacKey: 'hmac_key',
+  });
+  return { version: VERSION_MAX, ...fields, inferred_entity_type: role.inferredRegion && INFERRED_TYPE };
+}
 
 async function clientFields(item: ExportItem): Promise<Json> {
   return {
@@ -87,8 +133,8 @@ function identityFields(item: ExportItem): Json {
 
 function tidyFields(item: ExportItem): Json {
   return fieldsOf(item.json<Settings>(), {
+    ...decisionsOf(TIDY_FIELDS),
     bufferMs: (ms) => ({ safety_buffer: seconds(ms) }),
-    isDisabled: 'disable_periodic_tidy',
   });
 }
 

@@ -4,8 +4,7 @@ import { ROLE_FIELDS } from '../../../backends/auth/cert/role.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import { requestOf } from '../../contract/fields.ts';
-import { renewedByMetadata } from './renewal.ts';
-import { tokenFields } from './token-fields.ts';
+import { renewedByMetadata, tokenFields } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
 export const TWINS = {

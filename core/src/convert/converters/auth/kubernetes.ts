@@ -6,8 +6,7 @@ import { putRole, ROLE_FIELDS } from '../../../backends/auth/kubernetes/role.ts'
 import type { Converter, Item } from '../../contract/converter.ts';
 import { entryOf, requestOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
-import { renewedByMetadata } from './renewal.ts';
-import { tokenSettings } from './token-fields.ts';
+import { renewedByMetadata, tokenSettings } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
 export const TWINS = {

@@ -1,4 +1,4 @@
-/** The token settings that Vault stores with each role, user or configuration of an auth method. */
+/** The token settings that Vault stores with each role, user or configuration of an auth method, and the login data of its tokens. */
 
 import {
   type OldTokenField,
@@ -8,6 +8,7 @@ import {
 import { TOKEN_TYPES, type TokenParameters } from '../../../backends/auth/token-parameters.ts';
 import { shortRange } from '../../../base/cidr.ts';
 import type { Json } from '../../../model/logical/request.ts';
+import type { Converter } from '../../contract/converter.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import type { Stored } from '../../source/stored.ts';
 
@@ -52,6 +53,17 @@ export function tokenSettings(stored: Stored, twins: Twins = {}): TokenSettings 
 /** Converts the token settings to request fields, with durations in seconds. */
 export function tokenFields(stored: Stored, twins: Twins = {}): Json {
   return shownTokenSettings(tokenSettings(stored, twins));
+}
+
+/**
+ * Returns a converter's `login` function that keeps no internal data. `repeated` are the fields of Vault's `internal_data` that
+ * only repeat the metadata.
+ */
+export function renewedByMetadata(...repeated: readonly string[]): NonNullable<Converter['login']> {
+  return async (_item, { internal }) => {
+    internal.ignore(...repeated);
+    return undefined;
+  };
 }
 
 function isGiven(value: number | readonly string[]): boolean {

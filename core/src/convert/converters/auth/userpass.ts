@@ -4,8 +4,7 @@ import { text } from '../../../base/bytes.ts';
 import { PASSWORD_HASH_COST } from '../../../base/limits.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
 import type { Stored } from '../../source/stored.ts';
-import { renewedByMetadata } from './renewal.ts';
-import { tokenSettings } from './token-fields.ts';
+import { renewedByMetadata, tokenSettings } from './token-fields.ts';
 
 /** The stored names of the deprecated token fields. */
 export const TWINS = { policies: 'Policies', ttl: 'TTL', max_ttl: 'MaxTTL', bound_cidrs: 'BoundCIDRs' };

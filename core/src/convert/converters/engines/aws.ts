@@ -4,10 +4,11 @@
  * and was never read.
  */
 
+import { lifetimeOf } from '../../../backends/accounts/life.ts';
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
-import { getLeaseTimes, lifetimeOf } from '../../../backends/engines/aws/lease-config.ts';
+import { getLeaseTimes } from '../../../backends/engines/aws/lease-config.ts';
 import { UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
 import { getRole, mfaError, putRole, ROLE_FIELDS, type Role } from '../../../backends/engines/aws/role.ts';
 import {

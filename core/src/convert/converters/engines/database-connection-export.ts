@@ -16,8 +16,7 @@ import { decisionsOf, fieldsOf, omitted, sameNames } from '../../contract/fields
 import { Unconvertible } from '../../source/storage.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
 import { mustRunOnTarget } from '../system/plugins-export.ts';
-import { putIntent } from './accounts/intents-export.ts';
-import { passwordOf, UNFINISHED } from './accounts/passwords-export.ts';
+import { passwordOf, putIntent, UNFINISHED } from './accounts/passwords-export.ts';
 import { ADDRESS_CHANGES, type Changes } from './database-address-export.ts';
 import { sqlFor } from './database-role-export.ts';
 

@@ -31,8 +31,7 @@ import type { ExportItem } from '../../contract/exporter.ts';
 import { decisionsOf, fieldsOf, omitted } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { rewritten } from '../auth/pem-export.ts';
-import { putIntent } from './accounts/intents-export.ts';
-import { passwordOf, staticRotationOf, UNFINISHED } from './accounts/passwords-export.ts';
+import { passwordOf, putIntent, staticRotationOf, UNFINISHED } from './accounts/passwords-export.ts';
 import { CREDENTIAL_TYPES } from './database.ts';
 
 type Statements = readonly string[];

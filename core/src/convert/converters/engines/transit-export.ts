@@ -2,8 +2,7 @@
  * Exports a transit mount to Vault or OpenBao (the target). The target stores each key as two entries, `policy/` and `archive/`,
  * which are also the two parts of a transit key backup. So the code that writes backups builds them.
  */
-import type { Cache } from '../../../backends/engines/transit/cache-config.ts';
-import type { Config } from '../../../backends/engines/transit/config-keys.ts';
+import type { Cache, Config } from '../../../backends/engines/transit/config.ts';
 import { blankKey } from '../../../backends/engines/transit/create.ts';
 import {
   KEY_FIELDS,

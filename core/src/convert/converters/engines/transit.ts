@@ -3,7 +3,7 @@
  * the two parts of a transit key backup. So the code that reads backups converts them.
  */
 
-import { CACHE_SIZE_MIN } from '../../../backends/engines/transit/cache-config.ts';
+import { CACHE_SIZE_MIN } from '../../../backends/engines/transit/config.ts';
 import {
   KEY_FIELDS,
   keyName,

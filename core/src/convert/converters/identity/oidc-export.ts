@@ -2,6 +2,7 @@
  * Exports identity token keys and roles, and the OIDC provider, to Vault or OpenBao (the target). If the key or provider
  * `default` is missing, the target creates one that allows every client. So a key or provider that fails stops the export.
  */
+
 import { CONFIG_KEY, type Config } from '../../../backends/engines/identity/oidc/config.ts';
 import {
   DEFAULT_KEY_NAME,
@@ -36,6 +37,7 @@ import type { Json } from '../../../model/logical/request.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 import { decisionsOf, fieldsOf, goTimeOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
+import { entrySection } from '../entry-section.ts';
 import { idInTarget } from './names-export.ts';
 import { PROVIDER_KEYS, PUBLIC_CLIENT } from './oidc-provider.ts';
 import { TOKEN_KEYS } from './oidc-tokens.ts';
@@ -43,9 +45,15 @@ import { TOKEN_KEYS } from './oidc-tokens.ts';
 export const OIDC_EXPORTS: readonly ExportSection[] = [
   { keys: CONFIG_KEY, path: 'oidc/config', export: exportConfig, ifLeftOut: 'nothing' },
   section(KEYS, 'key', writeKey, 'everything'),
-  section(ROLES, 'role', writeRole),
+  entrySection({ keys: ROLES, path: 'oidc/role/', target: TOKEN_KEYS.roles }, 'nothing', (item) =>
+    fieldsOf(item.json<OidcRole>(), decisionsOf(ROLE_FIELDS)),
+  ),
   section(assignments.prefix, 'assignment', writeAssignment),
-  section(scopes.prefix, 'scope', writeScope),
+  entrySection(
+    { keys: scopes.prefix, path: 'oidc/scope/', target: PROVIDER_KEYS.scopes },
+    'nothing',
+    (item) => fieldsOf(item.json<Scope>(), decisionsOf(SCOPE_FIELDS)),
+  ),
   section(clients.prefix, 'client', writeClient),
   section(providers.prefix, 'provider', writeProvider, 'everything'),
 ];
@@ -122,11 +130,6 @@ function privateJwk({ env }: ExportItem, { publicKey, privateKey }: KeyPair): Js
   return { ...env.crypto.keys.toJwk(der), ...publicKey };
 }
 
-async function writeRole(item: ExportItem, name: string, role: OidcRole): Promise<void> {
-  item.put(TOKEN_KEYS.roles + name, fieldsOf(role, decisionsOf(ROLE_FIELDS)));
-  item.verify(`oidc/role/${name}`);
-}
-
 async function writeAssignment(item: ExportItem, name: string, assignment: Assignment): Promise<void> {
   const inTarget = (ids: readonly string[]) => ids.map((id) => idInTarget(item, id));
   const exported = {
@@ -136,11 +139,6 @@ async function writeAssignment(item: ExportItem, name: string, assignment: Assig
   };
   item.put(PROVIDER_KEYS.assignments + name, fieldsOf(exported, decisionsOf(ASSIGNMENT_FIELDS)));
   if (item.tx.namespace === undefined) item.verify(`oidc/assignment/${name}`);
-}
-
-async function writeScope(item: ExportItem, name: string, scope: Scope): Promise<void> {
-  item.put(PROVIDER_KEYS.scopes + name, fieldsOf(scope, decisionsOf(SCOPE_FIELDS)));
-  item.verify(`oidc/scope/${name}`);
 }
 
 async function writeClient(item: ExportItem, name: string, client: Client): Promise<void> {

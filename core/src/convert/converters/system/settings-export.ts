@@ -1,4 +1,5 @@
 /** Exports server-wide settings to Vault or OpenBao (the target): CORS, UI headers, the group policy mode and key rotation. */
+
 import { ANY_MODE_KEY } from '../../../model/identity/policy-mode.ts';
 import type { CorsRules } from '../../../requests/kernel/answer.ts';
 import { CORS_KEY } from '../../../requests/system/config/cors.ts';
@@ -6,26 +7,21 @@ import { UI_HEADERS_KEY } from '../../../requests/system/config/ui/headers.ts';
 import { CONFIG_KEY, type RotationConfig } from '../../../storage/seal/rotation.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 import { fieldsOf } from '../../contract/fields.ts';
+import { entrySection } from '../entry-section.ts';
 import { CORS, GROUP_POLICY } from './settings.ts';
 
 export const SETTING_EXPORTS: readonly ExportSection[] = [
-  { keys: CORS_KEY, path: () => CORS, export: exportCors, ifLeftOut: 'nothing' },
-  { keys: UI_HEADERS_KEY, path: () => 'config/ui/headers', export: exportUiHeaders, ifLeftOut: 'nothing' },
-  { keys: ANY_MODE_KEY, path: GROUP_POLICY, export: exportAnyMode, ifLeftOut: 'nothing' },
-  { keys: CONFIG_KEY, path: () => 'rotate/config', export: exportRotation, ifLeftOut: 'nothing' },
-];
-
-async function exportCors(item: ExportItem): Promise<void> {
-  item.put(
-    `sys/${CORS}`,
+  entrySection({ keys: CORS_KEY, path: CORS, target: `sys/${CORS}` }, 'nothing', (item) =>
     fieldsOf(item.json<CorsRules>(), {
       enabled: (enabled) => ({ enabled: Number(enabled) }),
       allowedOrigins: 'allowed_origins',
       allowedHeaders: 'allowed_headers',
     }),
-  );
-  item.verify(CORS);
-}
+  ),
+  { keys: UI_HEADERS_KEY, path: () => 'config/ui/headers', export: exportUiHeaders, ifLeftOut: 'nothing' },
+  { keys: ANY_MODE_KEY, path: GROUP_POLICY, export: exportAnyMode, ifLeftOut: 'nothing' },
+  { keys: CONFIG_KEY, path: () => 'rotate/config', export: exportRotation, ifLeftOut: 'nothing' },
+];
 
 /** Exports the UI headers. The target writes the plaintext copy for its sealed state itself, when it first reads them. */
 async function exportUiHeaders(item: ExportItem): Promise<void> {

@@ -4,7 +4,10 @@
  * `-tokens` file. Its status is `returns` if it is exported. A long token is the signed form of a service token that Vault
  * issues, and the grace is the extension that tokens and leases get after a failover or restore.
  */
-import { ROLES } from '../../../backends/auth/token/role.ts';
+
+import { getRole, ROLE_FIELDS, ROLES } from '../../../backends/auth/token/role.ts';
+import { fromBase64, toHex } from '../../../base/bytes.ts';
+import { exactNumber } from '../../../base/json.ts';
 import { namespaceId } from '../../../base/namespace.ts';
 import { paceOf } from '../../../base/pace.ts';
 import {
@@ -14,11 +17,14 @@ import {
   ON_CALL_EXPIRY_KEY,
   TOKEN_PREFIX,
 } from '../../../model/tokens/keys.ts';
-import { JWT_KEY } from '../../../model/wrapping/jwt.ts';
+import { JWT_KEY, type StoredKey } from '../../../model/wrapping/jwt.ts';
 import type { Exporter, ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { exportHmacKey, exportWrappingKey } from './keys-export.ts';
+import { decisionsOf, fieldsOf } from '../../contract/fields.ts';
+import { Unconvertible } from '../../source/storage.ts';
+import { TOKEN_TYPES } from '../system/mount-config.ts';
+import { HMAC_KEY, WRAPPING_KEY } from './keys.ts';
 import { exportLease } from './lease-export.ts';
-import { exportRole } from './role-export.ts';
+import { TOKEN_ROLES } from './role.ts';
 import { SALT } from './source-token.ts';
 import { targetTokens } from './target-tokens.ts';
 import { exportToken } from './token-export.ts';
@@ -44,6 +50,41 @@ export const tokenExporter: Exporter = {
   start,
   sections: ({ entry }) => [rolesAt(ROLES.to), ...(entry.namespace === undefined ? OF_ROOT : [])],
 };
+
+/**
+ * Exports the token HMAC key, which replaces the target's own key. A root token never has the long form, so that of the target
+ * still works.
+ */
+async function exportHmacKey(item: ExportItem): Promise<void> {
+  item.put(HMAC_KEY, item.value);
+}
+
+/** Exports the key with which the target verifies the wrapping JWTs that clients hold. */
+async function exportWrappingKey(item: ExportItem): Promise<void> {
+  const asNumber = (name: string) => (encoded: string) => {
+    const bytes = fromBase64(encoded);
+    if (!bytes?.length) throw new Unconvertible('it is not a P-521 key');
+    return { [name]: exactNumber(BigInt(`0x${toHex(bytes)}`)) };
+  };
+  item.put(
+    WRAPPING_KEY,
+    fieldsOf(item.json<StoredKey>(), { type: 'type', x: asNumber('x'), y: asNumber('y'), d: asNumber('d') }),
+  );
+}
+
+async function exportRole(item: ExportItem): Promise<void> {
+  // While roles move to the shared keys, the entry of this item may not be the one in force.
+  const role = await getRole(item.tx, item.name);
+  if (role === undefined) return;
+  const fields = fieldsOf(role, {
+    name: 'name',
+    ...decisionsOf(ROLE_FIELDS),
+    type: (type) => ({ token_type: TOKEN_TYPES.lastIndexOf(type) }),
+    old: (old) => fieldsOf(old, decisionsOf(ROLE_FIELDS.old)),
+  });
+  item.put(TOKEN_ROLES + item.name, fields);
+  item.verify(`roles/${item.name}`);
+}
 
 /** Builds the section for token roles. Leaving one out is safe: its tokens cannot be renewed, and nobody can create more. */
 function rolesAt(keys: string): ExportSection {

@@ -9,7 +9,7 @@ import {
   identityOidcKeys,
 } from '@holdfast/api/endpoints/identity-oidc';
 import { badRequest } from '../../../../base/refusal.ts';
-import { type Context, route } from '../../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../model/logical/external-call.ts';
 import { type Entry, shownFields, withGiven } from '../../../../model/logical/field-table.ts';
@@ -40,67 +40,67 @@ import { getRole } from './role-entry.ts';
 const ROTATION_PERIOD_MS_MIN = 60_000;
 const VERIFICATION_PERIODS_MAX = 10;
 
-export const oidcKeysRoute = route(identityOidcKeys, {
-  list: async ({ tx }) => ({ data: { keys: await listNamedKeys(tx) } }),
-});
-
-export const oidcKeyRoute = route(
-  identityOidcKey,
-  {
-    read: async ({ tx, fields }) => {
-      const key = await getNamedKey(tx, fields.name);
-      return key === undefined ? {} : { data: shownFields(KEY_FIELDS, key, seconds) };
+export const oidcKeyRoutes: readonly Route[] = [
+  route(identityOidcKeys, {
+    list: async ({ tx }) => ({ data: { keys: await listNamedKeys(tx) } }),
+  }),
+  route(
+    identityOidcKey,
+    {
+      read: async ({ tx, fields }) => {
+        const key = await getNamedKey(tx, fields.name);
+        return key === undefined ? {} : { data: shownFields(KEY_FIELDS, key, seconds) };
+      },
+      update: withExternalCall({
+        prepare: async (call) => {
+          const { before, settings } = await changeOf(call);
+          return { algorithm: settings.algorithm, count: needsPairs(before, settings) ? 2 : 0 };
+        },
+        call: generatePairs,
+        handle: async (call, generated) => {
+          const { before, settings } = await changeOf(call);
+          const { tx, env, fields } = call;
+          const now = env.clock.now();
+          const key: NamedKey = { replaced: [], nextRotation: 0, ...before, ...settings };
+          const nextRotation = Math.min(key.nextRotation, now + key.rotationPeriodMs);
+          const after = needsPairs(before, settings)
+            ? replacePairs(key, bothPairs(generated, settings.algorithm), now)
+            : { ...key, nextRotation };
+          putNamedKey(tx, fields.name, after);
+          return NO_CONTENT;
+        },
+      }),
+      delete: async ({ tx, fields: { name } }) => {
+        if (name === DEFAULT_KEY_NAME) throw badRequest(`deletion of key "${name}" not allowed`);
+        for (const kind of KEY_USERS) checkUnused('key', name, kind, await usersOfKey(tx, kind, name));
+        deleteNamedKey(tx, name);
+        return NO_CONTENT;
+      },
     },
+    async ({ tx, fields }) => (await getNamedKey(tx, fields.name)) !== undefined,
+  ),
+  route(identityOidcKeyRotate, {
     update: withExternalCall({
-      prepare: async (call) => {
-        const { before, settings } = await changeOf(call);
-        return { algorithm: settings.algorithm, count: needsPairs(before, settings) ? 2 : 0 };
+      prepare: async ({ tx, fields }) => {
+        checkDuration('verification_ttl', fields.verification_ttl ?? 0);
+        const { algorithm, pairs } = await keyToRotate(tx, fields.name);
+        return { algorithm, count: pairs === undefined ? 2 : 1 };
       },
       call: generatePairs,
-      handle: async (call, generated) => {
-        const { before, settings } = await changeOf(call);
-        const { tx, env, fields } = call;
+      handle: async ({ tx, env, fields }, generated) => {
+        const key = await keyToRotate(tx, fields.name);
+        const { pairs, algorithm } = key;
         const now = env.clock.now();
-        const key: NamedKey = { replaced: [], nextRotation: 0, ...before, ...settings };
-        const nextRotation = Math.min(key.nextRotation, now + key.rotationPeriodMs);
-        const after = needsPairs(before, settings)
-          ? replacePairs(key, bothPairs(generated, settings.algorithm), now)
-          : { ...key, nextRotation };
+        const after =
+          pairs === undefined
+            ? replacePairs(key, bothPairs(generated, algorithm), now)
+            : rotated({ ...key, pairs }, onePair(generated, algorithm), now, fields.verification_ttl);
         putNamedKey(tx, fields.name, after);
         return NO_CONTENT;
       },
     }),
-    delete: async ({ tx, fields: { name } }) => {
-      if (name === DEFAULT_KEY_NAME) throw badRequest(`deletion of key "${name}" not allowed`);
-      for (const kind of KEY_USERS) checkUnused('key', name, kind, await usersOfKey(tx, kind, name));
-      deleteNamedKey(tx, name);
-      return NO_CONTENT;
-    },
-  },
-  async ({ tx, fields }) => (await getNamedKey(tx, fields.name)) !== undefined,
-);
-
-export const oidcKeyRotateRoute = route(identityOidcKeyRotate, {
-  update: withExternalCall({
-    prepare: async ({ tx, fields }) => {
-      checkDuration('verification_ttl', fields.verification_ttl ?? 0);
-      const { algorithm, pairs } = await keyToRotate(tx, fields.name);
-      return { algorithm, count: pairs === undefined ? 2 : 1 };
-    },
-    call: generatePairs,
-    handle: async ({ tx, env, fields }, generated) => {
-      const key = await keyToRotate(tx, fields.name);
-      const { pairs, algorithm } = key;
-      const now = env.clock.now();
-      const after =
-        pairs === undefined
-          ? replacePairs(key, bothPairs(generated, algorithm), now)
-          : rotated({ ...key, pairs }, onePair(generated, algorithm), now, fields.verification_ttl);
-      putNamedKey(tx, fields.name, after);
-      return NO_CONTENT;
-    },
   }),
-});
+];
 
 async function keyToRotate(tx: ReadTx, name: string): Promise<NamedKey> {
   const key = await getNamedKey(tx, name);

@@ -4,17 +4,8 @@ import { test } from 'node:test';
 import { isRefusal } from '../../../../base/testing/refusal.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
 import { identityWorld, refused } from '../../../../testing/backends/identity.ts';
-import { entityIdRoute } from '../entity.ts';
-import { entityMergeRoute } from '../entity-merge.ts';
-import { groupRoute } from '../group.ts';
-import { oidcConfigRoute } from './config.ts';
-import { oidcIntrospectRoute } from './introspect.ts';
-import { oidcKeyRotateRoute, oidcKeyRoute, oidcKeysRoute } from './key.ts';
 import { ALGORITHMS } from './named-key.ts';
-import { oidcRoleRoute, oidcRolesRoute } from './role.ts';
 import { rotateDueKeys } from './rotation.ts';
-import { oidcTokenRoute } from './token.ts';
-import { oidcConfigurationRoute, oidcPublicKeysRoute } from './well-known.ts';
 
 const MINUTE_MS = 60_000;
 const ED = { algorithm: 'EdDSA', allowed_client_ids: '*' };
@@ -29,24 +20,24 @@ async function world() {
   /** The rest of a caller is of no interest here. */
   const callerOf = (entityId: string) => ({ token: { entityId } }) as unknown as Caller;
   const tokenOf = async (role: string, entityId = ann) => {
-    const { data } = await call(oidcTokenRoute, 'read', {
+    const { data } = await call('oidc/token/{name}', 'read', {
       path: { name: role },
       caller: callerOf(entityId),
     });
     return String(data?.['token']);
   };
   const publicKeys = async () => {
-    const { bare } = await call(oidcPublicKeysRoute, 'read');
+    const { bare } = await call('oidc/.well-known/keys', 'read');
     return (bare as { readonly keys: readonly Jwk[] }).keys;
   };
   const introspect = async (token: string, clientId?: string) =>
     (
-      await call(oidcIntrospectRoute, 'update', {
+      await call('oidc/introspect', 'update', {
         body: { token, ...(clientId !== undefined && { client_id: clientId }) },
       })
     ).bare;
-  const key = (name: string, body: Record<string, unknown> = ED) => write(oidcKeyRoute, body, { name });
-  const role = (name: string, body: Record<string, unknown>) => write(oidcRoleRoute, body, { name });
+  const key = (name: string, body: Record<string, unknown> = ED) => write('oidc/key/{name}', body, { name });
+  const role = (name: string, body: Record<string, unknown>) => write('oidc/role/{name}', body, { name });
   return { ...made, ann, tokenOf, publicKeys, introspect, key, role };
 }
 
@@ -92,7 +83,7 @@ test('each algorithm signs verifiable tokens that identify the caller', async ()
 
 test('a template adds claims about the entity and its groups, whatever texts they hold', async () => {
   const { ann, env, made, key, role, tokenOf, publicKeys } = await world();
-  const group = await made(groupRoute, { name: 'a "b", c', member_entity_ids: ann });
+  const group = await made('group', { name: 'a "b", c', member_entity_ids: ann });
   await key('k');
   const template = `{"name": {{identity.entity.name}}, "team": {{ identity.entity.metadata.team }},
     "none": {{identity.entity.metadata.none}}, "all": {{identity.entity.metadata}},
@@ -138,7 +129,7 @@ test('no entity can name itself like a claim that services rely on', async () =>
   const { ann, write, key, role, tokenOf, publicKeys } = await world();
   await key('k');
   await role('r', { key: 'k', template: '{ {{identity.entity.name}}: "root" }' });
-  await write(entityIdRoute, { name: 'sub' }, { id: ann });
+  await write('entity/id/{id}', { name: 'sub' }, { id: ann });
   assert.equal(claimsOf(await tokenOf('r'), await publicKeys())['sub'], ann);
 });
 
@@ -172,17 +163,20 @@ test("a manual rotation can set the old key's verification TTL", async () => {
   await key('k');
   await role('r', { key: 'k' });
   const [first, kept] = [await tokenOf('r'), await publicKeys()];
-  await write(oidcKeyRotateRoute, {}, { name: 'k' });
+  await write('oidc/key/{name}/rotate', {}, { name: 'k' });
   assert.deepEqual(await introspect(first), { active: true });
   const second = await tokenOf('r');
   claimsOf(second, kept);
-  await write(oidcKeyRotateRoute, { verification_ttl: 0 }, { name: 'k' });
+  await write('oidc/key/{name}/rotate', { verification_ttl: 0 }, { name: 'k' });
   assert.deepEqual(await introspect(second), {
     active: false,
     error: 'unable to validate the token signature',
   });
   assert.deepEqual(await introspect(first), { active: true });
-  await assert.rejects(write(oidcKeyRotateRoute, {}, { name: 'x' }), refused(/^no named key found at "x"$/));
+  await assert.rejects(
+    write('oidc/key/{name}/rotate', {}, { name: 'x' }),
+    refused(/^no named key found at "x"$/),
+  );
 });
 
 test('another algorithm replaces the pairs, and tokens of the old ones stay good', async () => {
@@ -197,19 +191,19 @@ test('another algorithm replaces the pairs, and tokens of the old ones stay good
 
 test('the key "default" always exists, and generates its pairs for the first role', async () => {
   const { call, keys, read, role, publicKeys, tokenOf, write } = await world();
-  assert.deepEqual(await keys(oidcKeysRoute), ['default']);
-  assert.deepEqual(await read(oidcKeyRoute, { name: 'default' }), {
+  assert.deepEqual(await keys('oidc/key'), ['default']);
+  assert.deepEqual(await read('oidc/key/{name}', { name: 'default' }), {
     algorithm: 'RS256',
     allowed_client_ids: ['*'],
     rotation_period: 86_400,
     verification_ttl: 86_400,
   });
-  await write(oidcKeyRoute, { algorithm: 'EdDSA' }, { name: 'default' });
+  await write('oidc/key/{name}', { algorithm: 'EdDSA' }, { name: 'default' });
   assert.deepEqual(await publicKeys(), []);
   await role('r', { key: 'default' });
   claimsOf(await tokenOf('r'), await publicKeys());
   await assert.rejects(
-    call(oidcKeyRoute, 'delete', { path: { name: 'default' } }),
+    call('oidc/key/{name}', 'delete', { path: { name: 'default' } }),
     refused(/^deletion of key "default" not allowed$/),
   );
 });
@@ -235,16 +229,16 @@ test('introspection says what is wrong with a token', async () => {
   const forged = Buffer.from(JSON.stringify({ sub: 'root' })).toString('base64url');
   assert.equal(await error(`${head}.${forged}.${tail}`), 'unable to validate the token signature');
   assert.equal(await error(token, 'other'), `${claims}invalid audience claim (aud)`);
-  await write(oidcConfigRoute, { issuer: 'https://vault.example.com' });
+  await write('oidc/config', { issuer: 'https://vault.example.com' });
   assert.equal(await error(token), `${claims}invalid issuer claim (iss)`);
-  await write(oidcConfigRoute, { issuer: '' });
-  await write(entityIdRoute, { disabled: true }, { id: ann });
+  await write('oidc/config', { issuer: '' });
+  await write('entity/id/{id}', { disabled: true }, { id: ann });
   assert.equal(await error(token), 'entity is disabled');
-  await write(entityIdRoute, { disabled: false }, { id: ann });
+  await write('entity/id/{id}', { disabled: false }, { id: ann });
   const bob = await entity('bob');
-  await write(entityMergeRoute, { to_entity_id: bob, from_entity_ids: ann });
+  await write('entity/merge', { to_entity_id: bob, from_entity_ids: ann });
   assert.equal(await error(token), undefined);
-  await call(entityIdRoute, 'delete', { path: { id: bob } });
+  await call('entity/id/{id}', 'delete', { path: { id: bob } });
   assert.equal(await error(token), 'entity was not found');
   await env.clock.advance(6 * MINUTE_MS + 1000);
   assert.equal(await error(token), `${claims}token is expired (exp)`);
@@ -252,13 +246,14 @@ test('introspection says what is wrong with a token', async () => {
 
 test('discovery names the issuer: the address that was set, else that of the cluster', async () => {
   const { call, read, write } = await world();
-  const discovered = async () => (await call(oidcConfigurationRoute, 'read')).bare as Record<string, unknown>;
+  const discovered = async () =>
+    (await call('oidc/.well-known/openid-configuration', 'read')).bare as Record<string, unknown>;
   assert.equal((await discovered())['issuer'], 'http://127.0.0.1:8200/v1/identity/oidc');
-  const answer = await call(oidcConfigRoute, 'update', {
+  const answer = await call('oidc/config', 'update', {
     body: { issuer: ' https://vault.example.com:8200/\n' },
   });
   assert.match(answer.warnings?.[0] ?? '', /^If "issuer" is set explicitly/);
-  assert.deepEqual(await read(oidcConfigRoute, {}), { issuer: 'https://vault.example.com:8200' });
+  assert.deepEqual(await read('oidc/config', {}), { issuer: 'https://vault.example.com:8200' });
   const { issuer, jwks_uri: keys } = await discovered();
   assert.deepEqual([issuer, keys], [`${issuer}`, `${issuer}/.well-known/keys`]);
   assert.equal(issuer, 'https://vault.example.com:8200/v1/identity/oidc');
@@ -270,7 +265,7 @@ test('discovery names the issuer: the address that was set, else that of the clu
     'https://u@a',
     'https://a:b',
   ]) {
-    await assert.rejects(write(oidcConfigRoute, { issuer: wrong }), refused(/^invalid issuer/), wrong);
+    await assert.rejects(write('oidc/config', { issuer: wrong }), refused(/^invalid issuer/), wrong);
   }
 });
 
@@ -282,19 +277,19 @@ test('a node that takes over keeps the issuer that services know, until another 
   await role('r', { key: 'k' });
   const caller = { token: { entityId: ann } } as unknown as Caller;
   const issued = async (at: typeof here) => {
-    const { data } = await call(oidcTokenRoute, 'read', { path: { name: 'r' }, caller, at });
+    const { data } = await call('oidc/token/{name}', 'read', { path: { name: 'r' }, caller, at });
     const token = String(data?.['token']);
-    const { issuer } = (await call(oidcConfigurationRoute, 'read', { at })).bare as {
+    const { issuer } = (await call('oidc/.well-known/openid-configuration', 'read', { at })).bare as {
       readonly issuer: string;
     };
     assert.equal(decoded(token.split('.')[1])['iss'], issuer);
     return { token, issuer };
   };
-  const warnings = async (at: typeof here) => (await call(oidcConfigRoute, 'read', { at })).warnings;
+  const warnings = async (at: typeof here) => (await call('oidc/config', 'read', { at })).warnings;
   const before = await issued(here);
   assert.equal(before.issuer, 'https://a.test/v1/identity/oidc');
   assert.equal((await issued(there)).issuer, before.issuer);
-  const introspected = await call(oidcIntrospectRoute, 'update', {
+  const introspected = await call('oidc/introspect', 'update', {
     body: { token: before.token },
     at: there,
   });
@@ -304,7 +299,7 @@ test('a node that takes over keeps the issuer that services know, until another 
   const renamed = { ...here, apiAddress: 'https://new.test' };
   assert.equal((await issued(renamed)).issuer, 'https://new.test/v1/identity/oidc');
   assert.equal((await issued(there)).issuer, 'https://new.test/v1/identity/oidc');
-  await call(oidcConfigRoute, 'update', { body: { issuer: '' }, at: there });
+  await call('oidc/config', 'update', { body: { issuer: '' }, at: there });
   assert.equal((await issued(there)).issuer, 'https://b.test/v1/identity/oidc');
 });
 
@@ -353,7 +348,7 @@ test('invalid keys and roles are refused and change nothing', async () => {
     await assert.rejects(role('new', body), refused(message), JSON.stringify(body));
   }
   await assert.rejects(
-    call(oidcKeyRoute, 'delete', { path: { name: 'k' } }),
+    call('oidc/key/{name}', 'delete', { path: { name: 'k' } }),
     refused(/^unable to delete key "k" because it is currently referenced by these roles: r$/),
   );
   for (const name of ['a-', '.a', 'a b', 'ü', '']) {
@@ -363,10 +358,10 @@ test('invalid keys and roles are refused and change nothing', async () => {
   }
   assert.deepEqual(store.dump(), before);
   await role('r', { key: 'short', ttl: '1m' });
-  await call(oidcKeyRoute, 'delete', { path: { name: 'k' } });
-  await call(oidcRoleRoute, 'delete', { path: { name: 'r' } });
-  await call(oidcKeyRoute, 'delete', { path: { name: 'short' } });
-  assert.deepEqual([await keys(oidcKeysRoute), await keys(oidcRolesRoute)], [['default'], []]);
+  await call('oidc/key/{name}', 'delete', { path: { name: 'k' } });
+  await call('oidc/role/{name}', 'delete', { path: { name: 'r' } });
+  await call('oidc/key/{name}', 'delete', { path: { name: 'short' } });
+  assert.deepEqual([await keys('oidc/key'), await keys('oidc/role')], [['default'], []]);
 });
 
 test('tokens are issued only for callers with an entity, by roles that their key allows', async () => {
@@ -378,6 +373,6 @@ test('tokens are issued only for callers with an entity, by roles that their key
   await role('r', { client_id: 'app' });
   await assert.rejects(tokenOf('r', ''), refused(/^no entity associated with the request's token$/));
   const bob = await entity('bob');
-  await write(entityIdRoute, { disabled: true }, { id: bob });
+  await write('entity/id/{id}', { disabled: true }, { id: bob });
   await assert.rejects(tokenOf('r', bob), isRefusal(403));
 });

@@ -4,7 +4,7 @@ import { identityOidcRole, identityOidcRoles } from '@holdfast/api/endpoints/ide
 import { base62 } from '../../../../base/ids.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { stepMeter } from '../../../../base/step-meter.ts';
-import { type Context, route } from '../../../../model/logical/context.ts';
+import { type Context, type Route, route } from '../../../../model/logical/context.ts';
 import { checkDuration } from '../../../../model/logical/duration.ts';
 import { withExternalCall } from '../../../../model/logical/external-call.ts';
 import { shownFields, withGiven } from '../../../../model/logical/field-table.ts';
@@ -17,37 +17,38 @@ import { deleteRole, getRole, listRoles, type OidcRole, putRole, ROLE_FIELDS } f
 
 const CLIENT_ID_LENGTH = 26;
 
-export const oidcRolesRoute = route(identityOidcRoles, {
-  list: async ({ tx }) => ({ data: { keys: await listRoles(tx) } }),
-});
-
-export const oidcRoleRoute = route(
-  identityOidcRole,
-  {
-    read: async ({ tx, fields }) => {
-      const role = await getRole(tx, fields.name);
-      return role === undefined ? {} : { data: shownFields(ROLE_FIELDS, role, seconds) };
-    },
-    update: withExternalCall({
-      prepare: async (call) => lackingPairs((await changeOf(call)).key),
-      call: generatePairs,
-      handle: async (call, generated) => {
-        const { before, role, key } = await changeOf(call);
-        const { tx, env, fields } = call;
-        ensurePairs(tx, role.key, key, generated, env.clock.now());
-        const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LENGTH);
-        putRole(tx, fields.name, { ...role, clientId }, before);
+export const oidcRoleRoutes: readonly Route[] = [
+  route(identityOidcRoles, {
+    list: async ({ tx }) => ({ data: { keys: await listRoles(tx) } }),
+  }),
+  route(
+    identityOidcRole,
+    {
+      read: async ({ tx, fields }) => {
+        const role = await getRole(tx, fields.name);
+        return role === undefined ? {} : { data: shownFields(ROLE_FIELDS, role, seconds) };
+      },
+      update: withExternalCall({
+        prepare: async (call) => lackingPairs((await changeOf(call)).key),
+        call: generatePairs,
+        handle: async (call, generated) => {
+          const { before, role, key } = await changeOf(call);
+          const { tx, env, fields } = call;
+          ensurePairs(tx, role.key, key, generated, env.clock.now());
+          const clientId = role.clientId || base62(env.entropy, CLIENT_ID_LENGTH);
+          putRole(tx, fields.name, { ...role, clientId }, before);
+          return NO_CONTENT;
+        },
+      }),
+      delete: async ({ tx, fields }) => {
+        const before = await getRole(tx, fields.name);
+        if (before !== undefined) deleteRole(tx, fields.name, before);
         return NO_CONTENT;
       },
-    }),
-    delete: async ({ tx, fields }) => {
-      const before = await getRole(tx, fields.name);
-      if (before !== undefined) deleteRole(tx, fields.name, before);
-      return NO_CONTENT;
     },
-  },
-  async ({ tx, fields }) => (await getRole(tx, fields.name)) !== undefined,
-);
+    async ({ tx, fields }) => (await getRole(tx, fields.name)) !== undefined,
+  ),
+];
 
 type Change = { readonly before: OidcRole | undefined; readonly role: OidcRole; readonly key: NamedKey };
 

@@ -11,9 +11,8 @@ import { type Context, route } from '../../../../model/logical/context.ts';
 import { type ExternalContext, withExternalCall } from '../../../../model/logical/external-call.ts';
 import { NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { AT_ONCE, setPlan } from '../../../accounts/agenda.ts';
-import { getPassword, putPassword } from '../../../accounts/password.ts';
-import { changedSchedule } from '../../../accounts/schedule.ts';
-import { currentEpoch } from '../../../accounts/seed.ts';
+import { getPassword, putPassword, unrotated } from '../../../accounts/password.ts';
+import { changedSchedule, isScheduled } from '../../../accounts/schedule.ts';
 import { rotationWarnings } from '../../../accounts/warnings.ts';
 import { policyOf } from '../../../directory/passwords.ts';
 import { FOLLOW_UP_MS, rotate } from '../../../directory/rotation.ts';
@@ -36,7 +35,7 @@ const DN_LENGTH_MAX = 2048;
 
 async function scheduleOf(call: Call, old?: StaticRole): Promise<StaticRole['schedule']> {
   const schedule = await changedSchedule(call, call.fields, old?.schedule);
-  if (schedule.periodMs > 0 || schedule.cron !== '') return schedule;
+  if (isScheduled(schedule)) return schedule;
   throw badRequest(
     call.fields.rotation_period === undefined
       ? 'rotation_period is required to create static accounts'
@@ -91,20 +90,13 @@ async function create(
 ): Promise<true> {
   const { env } = external;
   const account = accountOf(role);
-  const time = env.clock.now();
   await external.write(async (view) => {
     if ((await getStaticRole(view, role.name)) !== undefined)
       throw badRequest('another request created this role concurrently; try again');
     await storeStaticRole({ view, env }, role.name, role);
-    const salt = base62(env.entropy, 20);
-    putPassword(view, account.owner, {
-      current,
-      salt,
-      time,
-      isRotated: false,
-      epoch: currentEpoch(external),
-    });
-    await setPlan(view, account.owner, { time: time + FOLLOW_UP_MS });
+    const password = unrotated(external, current, base62(env.entropy, 20));
+    putPassword(view, account.owner, password);
+    await setPlan(view, account.owner, { time: password.time + FOLLOW_UP_MS });
   });
   if (role.skipsImportRotation) return true;
   return rotate(external, account).catch(async (error: unknown) => {

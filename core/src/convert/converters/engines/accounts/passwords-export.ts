@@ -3,11 +3,13 @@
  * rotates each password when Holdfast would have. An intent is the target's write-ahead entry for an unfinished rotation. Each
  * password records the epoch in which it was set. After a failover or restore, the external system may have a newer one.
  */
+
 import { getPassword, type Password } from '../../../../backends/accounts/password.ts';
 import { cronDate, type Schedule } from '../../../../backends/accounts/schedule.ts';
 import { SOURCE_EPOCH } from '../../../../backends/accounts/seed.ts';
 import { EPOCH_KEY } from '../../../../backends/accounts/upkeep.ts';
 import { displayTime } from '../../../../base/as-migrated.ts';
+import { uuid } from '../../../../base/ids.ts';
 import { isFarFuture } from '../../../../base/steady-clock.ts';
 import { ZERO_TIME } from '../../../../base/time.ts';
 import type { Json } from '../../../../model/logical/request.ts';
@@ -16,6 +18,7 @@ import type { ExportItem } from '../../../contract/exporter.ts';
 import { durationOf, fieldsOf, goTimeOf, omitted } from '../../../contract/fields.ts';
 import { Unconvertible } from '../../../source/storage.ts';
 import { hasTimeZone, parsedSchedule } from './cron-export.ts';
+import { INTENTS } from './intents.ts';
 
 export type StaticRotation = {
   /** The fields of the target's `static_account`. */
@@ -49,6 +52,9 @@ const CREDENTIAL_FIELDS = ['password', 'last_password', 'rsa_private_key', 'last
 /** Enough for a schedule with several weekdays. */
 const DATES_COMPARED = 8;
 const SCHEDULE_FIELDS = ['rotation_period', 'rotation_schedule', 'rotation_window', 'last_vault_rotation'];
+
+/** How far an intent is backdated. The target ignores a younger one, whose request it assumes to be still running. */
+const AGE_MS = 600_000;
 
 /** Returns a stored password, and reports at `path` if the external system may have a different one. */
 export async function passwordOf(
@@ -130,6 +136,12 @@ export async function staticRotationOf(item: ExportItem, role: Rotating): Promis
   const changing = pending !== undefined || next < item.now + SOON_MS ? CREDENTIAL_FIELDS : [];
   const dated = isReplaced ? SCHEDULE_FIELDS : isTrue || isUndated ? [] : ['last_vault_rotation'];
   return { fields, pending, except: ['ttl', ...dated, ...changing] };
+}
+
+/** Writes an intent: a write-ahead entry (`wal/`) for an external operation that the target has to finish or roll back. */
+export function putIntent(item: ExportItem, type: string, data: Json): void {
+  const created_at = Math.floor((item.now - AGE_MS) / 1000);
+  item.put(INTENTS + uuid(item.env.entropy), { type, data, created_at });
 }
 
 /** Like the engines' `nextRotation`, which needs a running mount. */
