@@ -31,6 +31,18 @@ test('a failover undoes later writes and revocations, and a put-back must repeat
   assert.deepEqual(states(), [['later'], [ABSENT]]);
 });
 
+test('a rejoin ends what the failover has revived, and returns no lost write', () => {
+  const model = new Model();
+  model.wrote(TOKEN, VALID);
+  const checkpoint = model.checkpoint();
+  model.wrote(SECRET, 'later');
+  model.wrote(TOKEN, ABSENT);
+  model.failOver(checkpoint);
+  assert.deepEqual(model.statesOf(TOKEN), [VALID]);
+  assert.deepEqual(model.rejoin(), [TOKEN]);
+  assert.deepEqual([model.statesOf(SECRET), model.statesOf(TOKEN)], [[ABSENT], [ABSENT]]);
+});
+
 test('a restore keeps a later revocation, and a put-back of everything need not repeat a change', () => {
   const model = new Model();
   model.wrote(TOKEN, VALID);

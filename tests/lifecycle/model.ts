@@ -28,6 +28,8 @@ export class Model {
   readonly #rolledBack = new Set<Holding>();
   /** What a put-back has to recover from the last loss. */
   readonly #owed = new Map<Holding, string>();
+  /** The revocations that the last failover has lost, each as the state that it gave. */
+  #lostRevocations = new Map<Holding, string>();
   /** Checkpoints since the last loss. The WAL reaches back to them. */
   readonly #recent = new Set<Checkpoint>();
   #mayBeIncomplete = false;
@@ -103,6 +105,26 @@ export class Model {
       this.#rolledBack.add(holding);
       this.#allow(holding, earlier);
     }
+  }
+
+  /** A failover has lost all that came after `checkpoint`, and the former primary is down. */
+  failOver(checkpoint: Checkpoint): void {
+    const revocations = this.#states.entries().flatMap(([holding, states]) => {
+      const ended = holding.kind === 'token' ? ABSENT : REVOKED;
+      return `${states}` === ended && `${checkpoint.get(holding)}` !== ended
+        ? [[holding, ended] as const]
+        : [];
+    });
+    this.#lostRevocations = new Map(revocations);
+    this.rollBack(checkpoint);
+  }
+
+  /** The former primary has rejoined, so its lost revocations apply. Returns the holdings that this ends. */
+  rejoin(): readonly Holding[] {
+    const revived = [...this.#lostRevocations].filter(([holding]) => this.statesOf(holding).includes(VALID));
+    for (const [holding, ended] of revived)
+      this.#allow(holding, [...new Set(this.statesOf(holding).map((now) => (now === VALID ? ended : now)))]);
+    return revived.map(([holding]) => holding);
   }
 
   /** A restore in place, which keeps revocations and key versions. A put-back of everything then adds only the new secrets. */

@@ -30,7 +30,7 @@ export const failover: Step = {
     if (isBehind) await other.resume();
     await deployment.workflow('failover');
     deployment.swap();
-    clients.model.rollBack(replicated);
+    clients.model.failOver(replicated);
     await decideFilter?.();
     if (lost)
       await (await deployment.primary.active()).must('POST', 'pki/revoke', {

@@ -1,8 +1,9 @@
-/** The former primary returns, is fenced, is sometimes demoted, and becomes the DR secondary. */
+/** The former primary returns, is fenced, is sometimes demoted, and becomes the DR secondary. Its lost revocations then apply. */
 
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import type { Cluster } from '../cluster.ts';
 import { DR } from '../deployment.ts';
+import { VALID } from '../model.ts';
 import type { Step } from '../step.ts';
 
 export function fencingOf({ name }: Cluster): RegExp {
@@ -18,7 +19,7 @@ export const follow: Step = {
     ...(hasRestoredKeys ? [new RegExp(`^${other.name}-.* The rekey of .* never reached`)] : []),
   ],
   async run(deployment, random) {
-    const { primary, other } = deployment;
+    const { primary, other, clients } = deployment;
     await other.resume();
     await eventually(
       async () => (await other.active()).drStatus(),
@@ -43,5 +44,10 @@ export const follow: Step = {
       primary_token: deployment.production?.onCallToken ?? primary.token,
     });
     other.drToken = deployment.batchToken;
+    for (const holding of clients.model.rejoin())
+      await eventually(
+        async () => clients.read(await primary.active(), holding),
+        (state) => state !== VALID,
+      );
   },
 };
