@@ -6,8 +6,9 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Agent, request } from 'node:https';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { createSecureContext } from 'node:tls';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 import { chosen, measurement, type Run } from '../measurement.ts';
 import { atLeast, median } from '../results/figure.ts';
 import { warm } from '../rig/contest.ts';
@@ -145,7 +146,7 @@ async function callingTenant(stack: AsyncDisposableStack, { client, node, keys }
     if (hangs) held.add(socket);
     else socket.once('data', () => socket.end(one.denial ?? ''));
   });
-  await once(system.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(system);
   const agent = new Agent({
     secureContext: createSecureContext({ ca: readFileSync(node.tls.caFile) }),
     keepAlive: true,
@@ -155,7 +156,6 @@ async function callingTenant(stack: AsyncDisposableStack, { client, node, keys }
     system.close();
     for (const socket of held) socket.destroy();
   });
-  const { port } = system.address() as AddressInfo;
   for (const [path, body] of Object.entries(one.setUp(`127.0.0.1:${port}`)))
     await client.call('POST', `hung/${path}`, body);
   const refusalsMs: number[] = [];

@@ -1,5 +1,6 @@
 /** Users who log in with a JWT, and the policies of their teams. */
-import { generateKeyPairSync, hash, sign } from 'node:crypto';
+import { generateKeyPairSync, hash } from 'node:crypto';
+import { signJwt } from '../../tools/cluster/jwt.ts';
 import type { Client } from './client.ts';
 import type { Call } from './load.ts';
 import { secretPath } from './secrets.ts';
@@ -39,10 +40,11 @@ export class IdentityProvider {
 
   jwt(claims: Readonly<Record<string, unknown>>): string {
     const iat = Math.floor(Date.now() / 1000);
-    const text = [{ alg: 'RS256' }, { aud: [AUDIENCE], iat, nbf: iat, exp: iat + JWT_TTL_S, ...claims }]
-      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-      .join('.');
-    return `${text}.${sign('sha256', Buffer.from(text), this.keys.privateKey).toString('base64url')}`;
+    return signJwt(
+      { alg: 'RS256' },
+      { aud: [AUDIENCE], iat, nbf: iat, exp: iat + JWT_TTL_S, ...claims },
+      this.keys.privateKey,
+    );
   }
 
   /** Configures an enabled JWT mount to trust this provider. */

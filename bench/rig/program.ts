@@ -1,15 +1,12 @@
-/** A peer without Vault's API that listens for HTTPS, on the server's core and with the same kind of certificate. */
-import { spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { callApi } from '../../tools/cluster/api.ts';
 import { type TlsFiles, writeTlsFiles } from '../../tools/cluster/certificates.ts';
-import { until } from '../../tools/cluster/node.ts';
+import { Daemon } from '../../tools/cluster/daemon.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import type { Cleanup } from '../../tools/cluster/workspace.ts';
 import type { Run } from '../measurement.ts';
 import type { Listener } from './load.ts';
-
-const SAID_CHARACTERS_MAX = 2000;
 
 /** Runs `command` in a folder of its own, and waits until it answers at /health. */
 export async function startProgram(
@@ -19,20 +16,10 @@ export async function startProgram(
   const cwd = mkdtempSync(join(run.scratch, 'peer-'));
   const tls = await writeTlsFiles(cwd);
   const address = `https://127.0.0.1:${await freePort()}`;
-  const words = command(address, tls);
-  const child = spawn('taskset', ['-c', run.cores.server, ...words], {
-    cwd,
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  run.cleanup.defer(() => void child.kill('SIGKILL'));
-  let said = '';
-  child.stderr.on('data', (text) => {
-    said = (said + text).slice(-SAID_CHARACTERS_MAX);
-  });
-  const pid = await until(`${words[0]} answers`, async () => {
-    if (child.exitCode !== null) throw new Error(`${words[0]} stopped:\n${said}`);
-    const answer = await callApi({ address, caFile: tls.caFile }, 'GET', '/health').catch(() => undefined);
-    return answer?.status === 200 && child.pid;
-  });
+  const owner: Cleanup = { after: (end) => run.cleanup.defer(end) };
+  const words = ['taskset', '-c', run.cores.server, ...command(address, tls)];
+  const { pid = 0 } = await new Daemon(owner, words, { cwd, env: process.env }).start(
+    async () => (await callApi({ address, caFile: tls.caFile }, 'GET', '/health')).status === 200,
+  );
   return { address, pid, ...tls };
 }

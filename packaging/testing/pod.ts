@@ -5,7 +5,7 @@
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Cleanup } from '../../tests/acceptance/site.ts';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import { Daemon } from '../../tools/cluster/daemon.ts';
 import { must } from '../../tools/need.ts';
 import type { Image } from './image.ts';

@@ -1,8 +1,7 @@
 /** Logins after a promotion: machines keep their IDs and tokens, and a user that was locked out stays locked out. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, promote, startPair } from './site.ts';
+import { failOver, startPair } from '../../tools/cluster/builder.ts';
 
 test('roles, secret ids with their remaining uses, and tokens survive a promotion', async (t) => {
   const { a, b } = await startPair(t);
@@ -11,18 +10,15 @@ test('roles, secret ids with their remaining uses, and tokens survive a promotio
   for (const local of [false, true]) {
     const role = `auth/approle/role/app-${local}`;
     await a.must('POST', role, { secret_id_num_uses: 3, local_secret_ids: local, token_ttl: '1h' });
-    const { role_id } = (await a.must('GET', `${role}/role-id`)).data;
+    const { role_id } = await a.read(`${role}/role-id`);
     const { secret_id } = (await a.must('POST', `${role}/secret-id`, { metadata: 'team=blue' })).data;
     machines.push({ role_id, secret_id });
   }
-  const login = (site: typeof a, ids: object) =>
-    site.call('POST', 'auth/approle/login', { ...ids }, { token: '' });
+  const login = (site: typeof a, ids: object) => site.tryLogin('auth/approle/login', { ...ids });
   const tokens = await Promise.all(
     machines.map(async (ids) => (await login(a, ids)).json.auth.client_token as string),
   );
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  await failOver(a, b);
 
   for (const token of tokens) {
     const renewed = await b.must('POST', 'auth/token/renew-self', {}, { token });
@@ -40,14 +36,12 @@ test('a user that was locked out stays locked out on the promoted cluster, until
   await a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
   await a.must('POST', 'auth/userpass/users/ann', { password: 'right' });
   const login = async (site: typeof a, password: string) =>
-    (await site.call('POST', 'auth/userpass/login/ann', { password }, { token: '' })).status;
+    (await site.tryLogin('auth/userpass/login/ann', { password })).status;
   for (let i = 0; i < 5; i++) assert.equal(await login(a, 'wrong'), 400);
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  await failOver(a, b);
 
   assert.equal(await login(b, 'right'), 403);
-  const [mount] = (await b.must('GET', 'sys/locked-users')).data.by_namespace[0].mount_accessors;
+  const [mount] = (await b.read('sys/locked-users')).by_namespace[0].mount_accessors;
   assert.deepEqual(mount.alias_identifiers, ['ann']);
   await b.must('POST', `sys/locked-users/${mount.mount_accessor}/unlock/ann`, {});
   assert.equal(await login(b, 'right'), 200);

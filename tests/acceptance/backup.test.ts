@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { rejoin, Site, startPair, startSite } from '../../tools/cluster/builder.ts';
 import { Cluster } from '../../tools/cluster/cluster.ts';
+import { Load } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { get, operationToken, promote, put, rejoin, Site, startPair, startSite } from './site.ts';
 
 const SNAPSHOT = ['operator', 'raft', 'snapshot'];
 
@@ -17,64 +18,56 @@ async function save(site: Site, token = site.rootToken): Promise<string> {
   return file;
 }
 
-async function restore(site: Site, file: string, ...flags: string[]): Promise<string> {
-  const restored = await site.cli([...SNAPSHOT, 'restore', ...flags, file]);
-  assert.equal(restored.status, 0, restored.stderr);
-  return restored.stdout;
-}
+const restore = (site: Site, file: string, ...flags: string[]) =>
+  site.command(...SNAPSHOT, 'restore', ...flags, file);
 
 test('a snapshot under load holds every earlier write, blocks none, and restores a replication set', async (t) => {
   const { a, b } = await startPair(t);
-  for (let i = 0; i < 50; i++) await put(a, `before/${i}`, i);
+  for (let i = 0; i < 50; i++) await a.put(`before/${i}`, i);
   let written = 0;
-  let saving = true;
-  const writers = [0, 1, 2].map(async (writer) => {
-    while (saving) {
-      const { status } = await put(a, `during/${writer}/${written}`, writer);
-      assert.equal(status, 200);
-      written += 1;
-    }
-  });
+  const load = new Load(t).repeat(async (writer) => {
+    assert.equal((await a.put(`during/${writer}/${written}`, writer)).status, 200);
+    written += 1;
+  }, 3);
   const file = await save(a);
-  saving = false;
-  await Promise.all(writers);
+  await load.stop();
   assert.ok(written > 3, `${written} writes`);
-  await put(a, 'before/7', 'changed');
-  await put(a, 'after', 'x');
+  await a.put('before/7', 'changed');
+  await a.put('after', 'x');
   await settled(a, b);
   assert.match(
     await restore(a, file),
     /^Success! .* The WAL index went from \d+ to \d+; later writes that were still in the WAL are kept/,
   );
-  assert.equal(await get(a, 'before/7'), 7);
-  assert.equal(await get(a, 'after'), undefined);
+  assert.equal(await a.get('before/7'), 7);
+  assert.equal(await a.get('after'), undefined);
   await settled(a, b);
   assert.equal((await a.drStatus()).mode, 'primary');
-  assert.equal((await put(a, 'again', 'y')).status, 200);
-  const { data } = await a.must('GET', 'sys/replication/dr/stranded');
+  assert.equal((await a.put('again', 'y')).status, 200);
+  const data = await a.read('sys/replication/dr/stranded');
   assert.equal(data.sets.length, 1);
   await settled(a, b);
 });
 
 test('a fresh server takes the snapshot of another with -force, and opens with its keys', async (t) => {
   const [a, fresh] = await Promise.all([startSite(t, 'a'), startSite(t, 'fresh')]);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await put(a, 'x', 'of a');
+  await a.mountSecrets();
+  await a.put('x', 'of a');
   const file = await save(a);
   const refused = await fresh.cli([...SNAPSHOT, 'restore', file]);
   assert.equal(refused.status, 2);
   assert.match(refused.stderr, /other unseal keys/);
   await restore(fresh, file, '-force');
-  const status = await fresh.must('GET', 'sys/seal-status', undefined, { token: '' });
+  const status = await fresh.sealStatus();
   assert.deepEqual([status.initialized, status.sealed], [true, true]);
   const own = await fresh.call('PUT', 'sys/unseal', { key: fresh.keys[0], reset: false }, { token: '' });
   await fresh.call('PUT', 'sys/unseal', { reset: true }, { token: '' });
   assert.ok(own.status === 200 || own.status === 400);
   await fresh.unseal(a.keys);
   fresh.rootToken = a.rootToken;
-  assert.equal(await get(fresh, 'x'), 'of a');
-  assert.equal((await put(fresh, 'x', 'of its own')).status, 200);
-  assert.equal(await get(a, 'x'), 'of a');
+  assert.equal(await fresh.get('x'), 'of a');
+  assert.equal((await fresh.put('x', 'of its own')).status, 200);
+  assert.equal(await a.get('x'), 'of a');
 });
 
 test('a truncated file changes nothing, and no partial file is left under its name', async (t) => {
@@ -95,23 +88,23 @@ test('a primary that is rebuilt from a snapshot stops when its secondary was pro
   const { a, b } = await startPair(t);
   const file = await save(a);
   await a.node.stop('SIGKILL');
-  await promote(b);
+  await b.promote();
   rmSync(a.node.dataFolder, { recursive: true });
   await a.node.start();
   const rebuilt = new Site(a.node);
   await new Cluster('a', [rebuilt]).initialize({ shares: 1, threshold: 1 });
   await restore(rebuilt, file, '-force');
   await a.unseal();
-  assert.notEqual((await put(a, 'beside', 'x')).status, 200);
+  assert.notEqual((await a.put('beside', 'x')).status, 200);
   await until('it is fenced', async () => (await a.drStatus()).fenced != null);
-  assert.equal((await put(b, 'on', 'y')).status, 200);
+  assert.equal((await b.put('on', 'y')).status, 200);
 });
 
 test('a primary that was sealed or down while a copy began to serve acknowledges nothing when it returns', async (t) => {
   for (const away of ['sealed', 'down'] as const) {
     const { a, b } = await startPair(t);
     const file = await save(a);
-    await put(a, 'after/the/snapshot', away);
+    await a.put('after/the/snapshot', away);
     await settled(a, b);
     if (away === 'sealed') await a.must('POST', 'sys/seal');
     else await a.node.stop('SIGKILL');
@@ -119,21 +112,17 @@ test('a primary that was sealed or down while a copy began to serve acknowledges
     await restore(copy, file, '-force', '-replace-original');
     await copy.unseal(a.keys);
     copy.rootToken = a.rootToken;
-    assert.equal((await put(copy, 'of/the/copy', 'x')).status, 200);
-    let writing = true;
+    assert.equal((await copy.put('of/the/copy', 'x')).status, 200);
     const statuses = new Set<number>();
-    const writers = [0, 1, 2].map(async (writer) => {
-      for (let i = 0; writing; i++) {
-        const answer = await put(a, `late/${writer}/${i}`, i).catch(() => undefined);
-        if (answer !== undefined) statuses.add(answer.status);
-      }
-    });
+    const load = new Load(t).repeat(async (writer, i) => {
+      const answer = await a.put(`late/${writer}/${i}`, i).catch(() => undefined);
+      if (answer !== undefined) statuses.add(answer.status);
+    }, 3);
     if (away === 'down') await a.node.start();
     await a.unseal();
     await until('it is fenced', async () => (await a.drStatus()).fenced != null);
-    assert.equal((await put(a, 'last', 'x')).status, 503);
-    writing = false;
-    await Promise.all(writers);
+    assert.equal((await a.put('last', 'x')).status, 503);
+    await load.stop();
     assert.deepEqual([...statuses], [503]);
     assert.equal((await a.drStatus()).serving.api_address, `https://127.0.0.1:${copy.node.apiPort}`);
     await rejoin(a, copy, 'old');
@@ -144,11 +133,11 @@ test('a primary that was sealed or down while a copy began to serve acknowledges
 
 test('a DR secondary gives a snapshot for a DR operation token, and for no other', async (t) => {
   const { a, b } = await startPair(t);
-  await put(a, 'x', 'of a');
+  await a.put('x', 'of a');
   await settled(a, b);
   const refused = await b.cli([...SNAPSHOT, 'save', join(b.node.folder, 'no.snap')]);
   assert.equal(refused.status, 2);
-  const file = await save(b, await operationToken(b));
+  const file = await save(b, await b.operationToken());
   const fresh = await startSite(t, 'fresh');
   await restore(fresh, file, '-force');
   await fresh.unseal(a.keys);
@@ -159,8 +148,8 @@ test('a DR secondary gives a snapshot for a DR operation token, and for no other
 test('the CLI recovers items from a snapshot file and from the backups, with the policy of the manual', async (t) => {
   const a = await startSite(t, 'a');
   const manual = readFileSync(new URL('../../docs/recover-item.md', import.meta.url), 'utf8');
-  await a.must('POST', 'sys/policies/acl/recovery', { policy: /```hcl\n(.*?)```/s.exec(manual)?.[1] });
-  const token = (await a.must('POST', 'auth/token/create', { policies: ['recovery'] })).auth.client_token;
+  await a.putPolicy('recovery', /```hcl\n(.*?)```/s.exec(manual)?.[1] ?? assert.fail());
+  const token = await a.createToken({ policies: ['recovery'] });
   const run = async (line: string, status = 0, stdin = '') => {
     const done = await a.cli(line.split(' '), { token, stdin });
     assert.equal(done.status, status, `${line}: ${done.stdout}${done.stderr}`);
@@ -189,6 +178,6 @@ test('the CLI recovers items from a snapshot file and from the backups, with the
   assert.match(await run('recover payments/', 0, 'yes\n'), /Success!/);
   assert.match(await run('recover -yes payments/', 2), /exists again/);
   for (const path of ['secret/data/app', 'secret/data/copy', 'payments/data/card'])
-    assert.equal((await a.must('GET', path)).data.data.v, 'old');
+    assert.equal((await a.read(path)).data.v, 'old');
   assert.equal((await a.call('LIST', 'sys/storage/raft/snapshot-load')).status, 404);
 });

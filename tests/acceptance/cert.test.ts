@@ -4,8 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { certify, chainPem, revocationList } from '@holdfast/core/base/x509/testing/authority';
-import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, promote, startPair } from './site.ts';
+import { failOver, startPair } from '../../tools/cluster/builder.ts';
 
 test('a client logs in with its certificate, and its token, role and revocation survive a promotion', async (t) => {
   const root = await certify('CN=Root', { authority: {} });
@@ -31,9 +30,7 @@ test('a client logs in with its certificate, and its token, role and revocation 
   const printed = await a.cli(['login', ...flags], { token: '' });
   assert.match(printed.stdout, /^hvs\./, printed.stderr);
 
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  await failOver(a, b);
   assert.equal((await b.call('POST', 'auth/token/renew-self', {}, { token, shows })).status, 200);
   assert.equal((await b.call('POST', 'auth/token/renew-self', {}, { token })).status, 400);
   assert.equal((await login(b, shows)).status, 200);

@@ -1,9 +1,10 @@
 /** Enabling both sides of a pair. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { follow, startSite } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { activationToken, follow, get, put, startSite, W1, W2 } from './site.ts';
+import { W1, W2 } from './warnings.ts';
 
 const ENABLE = 'sys/replication/dr/primary/enable';
 const TOKEN = 'sys/replication/dr/primary/secondary-token';
@@ -43,14 +44,10 @@ test('a fresh cluster becomes a primary once', async (t) => {
 test('an activation token is a wrapped JWT for one id', async (t) => {
   const a = await startSite(t, 'a');
   await a.must('POST', ENABLE, {});
-  await a.must('PUT', 'sys/policies/acl/no-sudo', {
-    policy: `path "${TOKEN}" { capabilities = ["update"] }`,
-  });
-  await a.must('PUT', 'sys/policies/acl/with-sudo', {
-    policy: `path "${TOKEN}" { capabilities = ["update", "sudo"] }`,
-  });
-  const weak = (await a.must('POST', 'auth/token/create', { policies: ['no-sudo'] })).auth.client_token;
-  const strong = (await a.must('POST', 'auth/token/create', { policies: ['with-sudo'] })).auth.client_token;
+  await a.putPolicy('no-sudo', `path "${TOKEN}" { capabilities = ["update"] }`);
+  await a.putPolicy('with-sudo', `path "${TOKEN}" { capabilities = ["update", "sudo"] }`);
+  const weak = await a.createToken({ policies: ['no-sudo'] });
+  const strong = await a.createToken({ policies: ['with-sudo'] });
   assert.equal((await a.call('POST', TOKEN, { id: 'one' }, { token: weak })).status, 403);
 
   const answer = await a.must('POST', TOKEN, { id: 'one' }, { token: strong });
@@ -87,7 +84,7 @@ test('an activation token is a wrapped JWT for one id', async (t) => {
 
 test('the payload can be unwrapped once, and a spent token leaves the other cluster as it was', async (t) => {
   const [a, b] = await Promise.all([startSite(t, 'a'), startSite(t, 'b')]);
-  const token = await activationToken(a, 'one');
+  const token = await a.activationToken('one');
   const payload = (await a.must('PUT', 'sys/wrapping/unwrap', { token }, { token: '' })).data;
   assert.equal(payload.id, 'one');
   assert.equal(payload.cluster_id, (await a.drStatus()).cluster_id);
@@ -108,7 +105,7 @@ test('the payload can be unwrapped once, and a spent token leaves the other clus
     /error response unwrapping secondary token; status code is 400, message is "400 Bad Request"/,
   );
   assert.deepEqual(await b.drStatus(), { mode: 'disabled' });
-  assert.equal((await b.must('GET', 'kept/a')).data.value, 'b');
+  assert.equal((await b.read('kept/a')).value, 'b');
 });
 
 test('a token without an address needs primary_api_addr', async (t) => {
@@ -132,13 +129,13 @@ test('a token without an address needs primary_api_addr', async (t) => {
 
 test('a secondary takes the keys, tokens and data of its primary and drops its own', async (t) => {
   const [a, b] = await Promise.all([startSite(t, 'a', { shares: 5, threshold: 3 }), startSite(t, 'b')]);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  for (let i = 0; i < 50; i++) await put(a, `before/${i}`, i);
+  await a.mountSecrets();
+  for (let i = 0; i < 50; i++) await a.put(`before/${i}`, i);
   await b.must('POST', 'sys/mounts/gone', { type: 'kv' });
   await b.must('POST', 'gone/a', { value: 'b' });
   const old = { keys: b.keys, rootToken: b.rootToken };
 
-  const token = await activationToken(a, 'secondary');
+  const token = await a.activationToken('secondary');
   const seen = new Set<string>();
   const answer = await b.must('POST', SECONDARY, { token, ca_file: a.node.tls.caFile });
   assert.equal(answer.warnings[0], W2);
@@ -157,7 +154,7 @@ test('a secondary takes the keys, tokens and data of its primary and drops its o
     assert.ok(['bootstrapping', 'idle', 'merkle-diff', 'merkle-sync', 'stream-wals'].includes(state), state);
   b.useKeysOf(a);
   await settled(a, b);
-  await put(a, 'after', 'x');
+  await a.put('after', 'x');
   await until('the first streamed write', async () => (await b.drStatus()).last_remote_wal > 0);
   await settled(a, b);
   const status = await b.drStatus();
@@ -168,24 +165,21 @@ test('a secondary takes the keys, tokens and data of its primary and drops its o
   // The keys that open it after a restart are the primary's.
   await b.node.stop('SIGTERM');
   await b.node.start();
-  const sealed = await b.must('GET', 'sys/seal-status', undefined, { token: '' });
+  const sealed = await b.sealStatus();
   assert.deepEqual([sealed.n, sealed.t, sealed.sealed], [5, 3, true]);
   for (const key of old.keys) await b.call('PUT', 'sys/unseal', { key }, { token: '' });
-  assert.equal((await b.must('GET', 'sys/seal-status', undefined, { token: '' })).sealed, true);
+  assert.equal((await b.sealStatus()).sealed, true);
   await b.must('PUT', 'sys/unseal', { reset: true }, { token: '' });
   await b.unseal();
   await settled(a, b);
-  assert.equal(
-    (await b.call('GET', 'auth/token/lookup-self', undefined, { token: old.rootToken })).status,
-    400,
-  );
+  assert.equal(await b.statusOf('auth/token/lookup-self', old.rootToken), 400);
 });
 
 test('a secondary that could not finish its enable keeps its own data and role', async (t) => {
   const [a, b] = await Promise.all([startSite(t, 'a'), startSite(t, 'b')]);
   await b.must('POST', 'sys/mounts/kept', { type: 'kv' });
   await b.must('POST', 'kept/a', { value: 'b' });
-  const token = await activationToken(a, 'one');
+  const token = await a.activationToken('one');
   // The API responds, but the cluster port does not: the payload has another address.
   await a.must('POST', 'sys/replication/dr/primary/disable', {});
   await a.must('POST', ENABLE, { primary_cluster_addr: 'https://127.0.0.1:9' });
@@ -195,8 +189,8 @@ test('a secondary that could not finish its enable keeps its own data and role',
     assert.ok(answer.status === 400 || answer.status === 500, answer.text);
   }
   assert.deepEqual(await b.drStatus(), { mode: 'disabled' });
-  assert.equal((await b.must('GET', 'kept/a')).data.value, 'b');
+  assert.equal((await b.read('kept/a')).value, 'b');
   await a.must('POST', 'sys/replication/dr/primary/disable', {});
   await follow(a, b, 'three');
-  assert.equal(await get(b, 'x').catch(() => 'closed'), 'closed');
+  assert.equal(await b.get('x').catch(() => 'closed'), 'closed');
 });

@@ -14,8 +14,8 @@ import { emptyVault, TARGET_PLUGINS } from '@holdfast/core/testing/convert/expor
 import { archiveFile } from '../../server/src/snapshot/open.ts';
 import { packSnapshot } from '../../server/src/snapshot/pack.ts';
 import { systemEnv } from '../../server/src/testing/system-env.ts';
+import type { Site } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
-import type { Site } from './site.ts';
 
 const env = systemEnv();
 

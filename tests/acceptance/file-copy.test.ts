@@ -14,9 +14,9 @@ import { STORE_FORMAT } from '../../core/src/storage/ledger/folder/checked-file.
 import { clusterPort } from '../../server/src/cluster/port.ts';
 import { tlsNetwork } from '../../server/src/cluster/tls-network.ts';
 import { systemEnv } from '../../server/src/testing/system-env.ts';
+import { activate, type Site, startSite } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { activate, activationToken, get, promote, put, type Site, startSite } from './site.ts';
 
 const SECRETS = 40;
 const ANSWER_MS = 60_000;
@@ -29,7 +29,7 @@ function exportedFiles({ node }: Site): readonly string[] {
 /** Enrols with `a` as a secondary does, and returns every byte that a file copy receives. */
 async function trafficOf(a: Site): Promise<Buffer> {
   const env = systemEnv('listener');
-  const token = await activationToken(a, 'listener');
+  const token = await a.activationToken('listener');
   const { data } = await a.must('POST', 'sys/wrapping/unwrap', {}, { token });
   const { setId, link } = linkOfPayload(env.crypto, data, env.crypto.x25519Generate());
   const self = {
@@ -62,11 +62,11 @@ async function trafficOf(a: Site): Promise<Buffer> {
 test('a secondary copies files under writes, verifies them, and takes over; no own entry is sent', async (t) => {
   const extraConfig = 'replication { sync_bytes_per_second = "1MiB" }';
   const [a, b] = await Promise.all([startSite(t, 'a'), startSite(t, 'b', { extraConfig })]);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.mountSecrets();
   const large = randomBytes(20_000).toString('hex');
-  for (let n = 0; n < SECRETS; n++) await put(a, `k${n}`, large);
+  for (let n = 0; n < SECRETS; n++) await a.put(`k${n}`, large);
   // Leaves overwritten and deleted own entries, in the WAL and in LevelDB's files.
-  await activationToken(a, 'revoked');
+  await a.activationToken('revoked');
   await a.restart();
   await a.must('POST', 'sys/replication/dr/primary/revoke-secondary', { id: 'revoked' });
 
@@ -78,16 +78,16 @@ test('a secondary copies files under writes, verifies them, and takes over; no o
   for (const part of ['own/core', 'own/replication', 'revoked'])
     assert.equal(traffic.includes(part), false, part);
 
-  await activate(a, b, await activationToken(a, 'b'));
+  await activate(a, b, await a.activationToken('b'));
   b.useKeysOf(a);
   await until('files are being copied', async () => (await b.drStatus()).sync_total_bytes > 0);
-  await put(a, 'k0', 'changed');
+  await a.put('k0', 'changed');
   await settled(a, b);
   assert.notEqual((await b.drStatus()).last_corruption_check_epoch, '-62135596800');
   await until('the links are deleted', async () => exportedFiles(a).length === 0);
 
   await a.node.stop('SIGKILL');
   await b.restart('SIGKILL');
-  await promote(b);
-  assert.deepEqual([await get(b, 'k0'), await get(b, `k${SECRETS - 1}`)], ['changed', large]);
+  await b.promote();
+  assert.deepEqual([await b.get('k0'), await b.get(`k${SECRETS - 1}`)], ['changed', large]);
 });

@@ -1,8 +1,10 @@
 /** Every command of the five-step guide, typed literally. `a` is a node of the first primary, `b` of its secondary. */
 import assert from 'node:assert/strict';
+import type { Site } from '../../tools/cluster/builder.ts';
+import { expectExit } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { type Site, W1, W2, W3, W4, W5 } from './site.ts';
+import { W1, W2, W3, W4, W5 } from './warnings.ts';
 
 /** The block that the CLI prints to stderr: lines of at most 78 columns, two spaces of indent. */
 function warningBlock(text: string): RegExp {
@@ -14,8 +16,7 @@ function warningBlock(text: string): RegExp {
 
 /** Step 1. Returns the activation token. */
 export async function enablePrimary(a: Site): Promise<string> {
-  const enable = await a.cli(['write', '-f', 'sys/replication/dr/primary/enable']);
-  assert.equal(enable.status, 0, enable.stderr);
+  const enable = expectExit(await a.cli(['write', '-f', 'sys/replication/dr/primary/enable']));
   assert.equal(enable.stdout, '');
   assert.match(enable.stderr, warningBlock(W1));
   const token = await a.cli(['write', 'sys/replication/dr/primary/secondary-token', 'id=secondary']);
@@ -48,13 +49,14 @@ export async function enablePrimary(a: Site): Promise<string> {
 
 /** Step 2. Afterwards `b` has the keys and the root token of `a`. */
 export async function enableSecondary(a: Site, b: Site, jwt: string): Promise<void> {
-  const secondary = await b.cli([
-    'write',
-    'sys/replication/dr/secondary/enable',
-    `token=${jwt}`,
-    `ca_file=${a.node.tls.caFile}`,
-  ]);
-  assert.equal(secondary.status, 0, secondary.stderr);
+  const secondary = expectExit(
+    await b.cli([
+      'write',
+      'sys/replication/dr/secondary/enable',
+      `token=${jwt}`,
+      `ca_file=${a.node.tls.caFile}`,
+    ]),
+  );
   assert.match(secondary.stderr, warningBlock(W2));
   const own = b.rootToken;
   b.useKeysOf(a);
@@ -67,53 +69,36 @@ export async function enableSecondary(a: Site, b: Site, jwt: string): Promise<vo
 
 /** Step 3. */
 export async function promoteSecondary(b: Site): Promise<void> {
-  const otp = (
-    await b.cli(['operator', 'generate-root', '-dr-token', '-generate-otp'], { token: '' })
-  ).stdout.trim();
+  const generate = async (flags: readonly string[], stdin = '') =>
+    expectExit(
+      await b.cli(['operator', 'generate-root', '-dr-token', ...flags], { token: '', stdin }),
+    ).stdout.trim();
+  const otp = await generate(['-generate-otp']);
   assert.match(otp, /^[0-9A-Za-z]{28}$/);
-  const init = await b.cli(
-    ['operator', 'generate-root', '-dr-token', '-init', `-otp=${otp}`, '-format=json'],
-    { token: '' },
-  );
-  const { nonce } = JSON.parse(init.stdout);
+  const { nonce } = JSON.parse(await generate(['-init', `-otp=${otp}`, '-format=json']));
   let encoded = '';
-  for (const key of b.keys.slice(0, b.threshold)) {
-    const given = await b.cli(
-      ['operator', 'generate-root', '-dr-token', `-nonce=${nonce}`, '-format=json', '-'],
-      { token: '', stdin: key },
-    );
-    assert.equal(given.status, 0, given.stderr);
-    encoded = JSON.parse(given.stdout).encoded_token;
-  }
-  const decoded = await b.cli(
-    ['operator', 'generate-root', '-dr-token', `-decode=${encoded}`, `-otp=${otp}`],
-    { token: '' },
-  );
-  const operation = decoded.stdout.trim();
+  for (const key of b.keys.slice(0, b.threshold))
+    encoded = JSON.parse(await generate([`-nonce=${nonce}`, '-format=json', '-'], key)).encoded_token;
+  const operation = await generate([`-decode=${encoded}`, `-otp=${otp}`]);
   assert.match(operation, /^hvs\./);
-  const promoted = await b.cli(
-    ['write', 'sys/replication/dr/secondary/promote', `dr_operation_token=${operation}`],
-    { token: '' },
+  const promoted = expectExit(
+    await b.cli(['write', 'sys/replication/dr/secondary/promote', `dr_operation_token=${operation}`], {
+      token: '',
+    }),
   );
-  assert.equal(promoted.status, 0, promoted.stderr);
   assert.match(promoted.stderr, warningBlock(W3));
-  await until(
-    'B serves',
-    async () => (await b.call('GET', 'sys/health', undefined, { token: '' })).status === 200,
-  );
+  await until('B serves', async () => (await b.statusOf('sys/health', '')) === 200);
 }
 
 /** Step 4. */
 export async function demotePrimary(a: Site): Promise<void> {
-  const demoted = await a.cli(['write', '-f', 'sys/replication/dr/primary/demote']);
-  assert.equal(demoted.status, 0, demoted.stderr);
+  const demoted = expectExit(await a.cli(['write', '-f', 'sys/replication/dr/primary/demote']));
   assert.match(demoted.stderr, warningBlock(W4));
   await until('A is a secondary', async () => (await a.drStatus()).mode === 'secondary');
 }
 
 /** Step 5. */
 export async function disablePrimary(b: Site): Promise<void> {
-  const disabled = await b.cli(['write', '-f', 'sys/replication/dr/primary/disable']);
-  assert.equal(disabled.status, 0, disabled.stderr);
+  const disabled = expectExit(await b.cli(['write', '-f', 'sys/replication/dr/primary/disable']));
   assert.match(disabled.stderr, warningBlock(W5));
 }

@@ -1,6 +1,7 @@
 /** The five-step guide on two single nodes. nodes/guide.campaign.test.ts runs it on two Raft clusters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { startSite } from '../../tools/cluster/builder.ts';
 import {
   demotePrimary,
   disablePrimary,
@@ -8,7 +9,6 @@ import {
   enableSecondary,
   promoteSecondary,
 } from './guide-steps.ts';
-import { startSite } from './site.ts';
 
 const PROGRAMS = ['holdfast', 'vault'] as const;
 

@@ -1,14 +1,12 @@
 /** Which token each command uses on hardened servers, and how key holders fail over without one. */
+
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
+import { DR, type Site, startPair } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { type Site, startPair } from './site.ts';
 
-const DR = 'sys/replication/dr';
 const SWITCHES = [
   'disable_replication_status_endpoints',
   'redact_addresses',
@@ -16,28 +14,20 @@ const SWITCHES = [
   'redact_version',
 ];
 
-async function reload(
-  { node }: Site,
-  change: (text: string) => string,
-  path: string,
-  status: number,
-): Promise<void> {
-  const file = join(node.folder, 'holdfast.hcl');
-  writeFileSync(file, change(readFileSync(file, 'utf8')));
+async function reload({ node }: Site, path: string, status: number): Promise<void> {
   node.signal('SIGHUP');
   await until('the reload', async () => (await node.call('GET', path)).status === status);
 }
 
 function harden(site: Site): Promise<void> {
   const lines = SWITCHES.map((name) => `\n${name} = true`).join('');
-  const change = (text: string) =>
-    `enable_unauthenticated_access = []\n${text.replace('listener "tcp" {', `$&${lines}`)}`;
-  return reload(site, change, `${DR}/status`, 404);
+  site.node.reconfigure('listener "tcp" {', `enable_unauthenticated_access = []\n$&${lines}`);
+  return reload(site, `${DR}/status`, 404);
 }
 
 function openCeremony(site: Site): Promise<void> {
-  const change = (text: string) => text.replace('[]', '["generate-operation-token"]');
-  return reload(site, change, `${DR}/secondary/generate-operation-token/attempt`, 200);
+  site.node.reconfigure('[]', '["generate-operation-token"]');
+  return reload(site, `${DR}/secondary/generate-operation-token/attempt`, 200);
 }
 
 /** Returns both streams. */
@@ -53,7 +43,7 @@ async function operator(
 
 test('hardened clusters change roles with the on-call token, or with key shares', async (t) => {
   const { a, b } = await startPair(t);
-  await a.must('PUT', 'sys/policies/acl/on-call', { policy: ON_CALL_POLICY });
+  await a.putPolicy('on-call', ON_CALL_POLICY);
   await a.must('PUT', 'auth/token/roles/on-call', ON_CALL_ROLE);
   const create = async (ttl: string): Promise<string> =>
     (await a.must('PUT', 'auth/token/create/on-call', { ttl })).auth.client_token;
@@ -81,23 +71,15 @@ test('hardened clusters change roles with the on-call token, or with key shares'
   await operator(a, 'rekey -status', { token });
 
   const settings = { type: 'batch', policies: ['autopilot'] };
-  await a.must('PUT', 'sys/policies/acl/autopilot', {
-    policy: 'path "sys/storage/*" { capabilities = ["update"] }',
-  });
+  await a.putPolicy('autopilot', 'path "sys/storage/*" { capabilities = ["update"] }');
   const { auth } = await a.must('PUT', 'auth/token/create-orphan', settings);
   await operator(a, `raft autopilot set-config -max-trailing-logs=500 -dr-token=${auth.client_token}`, {
     token: 'hvs.stale',
   });
 
   await a.stop('SIGKILL');
-  await until(
-    'the expiry',
-    async () => (await b.call('GET', `${DR}/status`, undefined, { token: expired })).status === 404,
-  );
-  await until(
-    'the link is down',
-    async () => (await b.must('GET', `${DR}/failover`)).data.possible === 'yes',
-  );
+  await until('the expiry', async () => (await b.statusOf(`${DR}/status`, expired)) === 404);
+  await until('the link is down', async () => (await b.read(`${DR}/failover`)).possible === 'yes');
   assert.match(await operator(b, 'dr failover', { token, code: 1 }), /confirm with -cluster=b/);
   assert.match(await operator(b, 'dr promote', { token, code: 1 }), /confirm with -yes/);
   assert.match(await operator(b, 'dr failover', { token, stdin: 'no\n', code: 1 }), /Nothing has changed/);

@@ -1,11 +1,9 @@
-/** An in-memory AWS account behind a socket, with scripted faults. It treats every request as coming from its root user. */
-import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { textAt } from '@holdfast/core/base/parsed';
 import { FakeAws } from '@holdfast/core/base/testing/aws';
 import { Faults } from '../../server/src/outside/testing/faults.ts';
+import { listenLocally } from '../../tools/cluster/ports.ts';
 
 export function awsError(status: number, Code: string) {
   return { status, body: xmlOf('ErrorResponse', { Error: { Code } }) };
@@ -26,9 +24,8 @@ export async function startIam() {
       );
     response.writeHead(status).end(body);
   };
-  const server = createServer(faults.http(serve)).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const server = createServer(faults.http(serve));
+  const endpoint = `http://127.0.0.1:${await listenLocally(server)}`;
   return {
     aws,
     faults,

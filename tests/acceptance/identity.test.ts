@@ -1,9 +1,9 @@
 /** Entities, group memberships and identity tokens survive a promotion. */
 import assert from 'node:assert/strict';
-import { createPublicKey, generateKeyPairSync, sign, verify, type webcrypto } from 'node:crypto';
+import { createPublicKey, generateKeyPairSync, verify, type webcrypto } from 'node:crypto';
 import { test } from 'node:test';
-import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, promote, type Site, startPair } from './site.ts';
+import { failOver, type Site, startPair } from '../../tools/cluster/builder.ts';
+import { signJwt } from '../../tools/cluster/jwt.ts';
 
 type Jwk = webcrypto.JsonWebKey & { readonly kid: string };
 
@@ -41,18 +41,16 @@ test('entities, groups, their policies and the keys of identity tokens survive a
   await a.must('POST', 'identity/oidc/key/app', { algorithm: 'ES256', allowed_client_ids: '*' });
   await a.must('POST', 'identity/oidc/role/app', { key: 'app', client_id: 'app' });
   const { client_token: token } = (await login(a)).auth;
-  const before = (await a.must('GET', 'identity/oidc/token/app', undefined, { token })).data.token;
+  const before = (await a.read('identity/oidc/token/app', token)).token;
   const known = await publishedKeys(a);
   assert.ok(signedBy(before, known));
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  await failOver(a, b);
 
-  const self = (await b.must('GET', 'auth/token/lookup-self', undefined, { token })).data;
+  const self = await b.read('auth/token/lookup-self', token);
   assert.deepEqual([self.entity_id, self.identity_policies], [entity, ['ask']]);
   assert.deepEqual((await login(b)).auth.identity_policies, ['ask']);
   assert.ok(signedBy(before, await publishedKeys(b)), 'the new primary publishes the old keys');
-  const after = (await b.must('GET', 'identity/oidc/token/app', undefined, { token })).data.token;
+  const after = (await b.read('identity/oidc/token/app', token)).token;
   assert.ok(signedBy(after, known), 'services go on with the keys that they know');
   assert.equal(issuerOf(after), issuerOf(before), 'services look for the issuer that they know');
   for (const shown of [before, after]) {
@@ -60,22 +58,18 @@ test('entities, groups, their policies and the keys of identity tokens survive a
     assert.deepEqual(json, { active: true });
   }
   await b.must('POST', 'identity/oidc/key/app/rotate', {});
-  const rotated = (await b.must('GET', 'identity/oidc/token/app', undefined, { token })).data.token;
+  const rotated = (await b.read('identity/oidc/token/app', token)).token;
   assert.ok(signedBy(rotated, known), 'the next key was published before the promotion');
 });
 
 /** An issuer whose tokens say who is in which groups. */
 function issuer() {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
   return {
     pem: publicKey.export({ type: 'spki', format: 'pem' }),
     token(sub: string, groups: readonly string[]): string {
       const iat = Math.floor(Date.now() / 1000);
-      const claims = { aud: 'app', exp: iat + 600, groups, iat, sub };
-      const signed = `${part({ alg: 'ES256' })}.${part(claims)}`;
-      const key = { key: privateKey, dsaEncoding: 'ieee-p1363' } as const;
-      return `${signed}.${sign('sha256', Buffer.from(signed), key).toString('base64url')}`;
+      return signJwt({ alg: 'ES256' }, { aud: 'app', exp: iat + 600, groups, iat, sub }, privateKey);
     },
   };
 }
@@ -87,7 +81,7 @@ test('logins add users to external groups and renewals keep them there, before a
   await a.must('POST', 'auth/jwt/config', { jwt_validation_pubkeys: people.pem });
   const role = { role_type: 'jwt', user_claim: 'sub', groups_claim: 'groups', bound_audiences: 'app' };
   await a.must('POST', 'auth/jwt/role/app', role);
-  const { accessor } = (await a.must('GET', 'sys/auth/jwt')).data;
+  const { accessor } = await a.read('sys/auth/jwt');
   for (const name of ['dev', 'ops']) {
     const group = { name, type: 'external', policies: name, metadata: { folder: name } };
     const { id } = (await a.must('POST', 'identity/group', group)).data;
@@ -99,19 +93,16 @@ test('logins add users to external groups and renewals keep them there, before a
   await a.must('POST', 'secret/data/dev/x', { data: { a: 1 } });
   const login = async (site: Site, ...groups: readonly string[]) => {
     const body = { role: 'app', jwt: people.token('ann', groups) };
-    return (await site.must('POST', 'auth/jwt/login', body, { token: '' })).auth;
+    return site.logIn('auth/jwt/login', body);
   };
-  const status = async (site: Site, token: string) =>
-    (await site.call('GET', 'secret/data/dev/x', undefined, { token })).status;
+  const status = (site: Site, token: string) => site.statusOf('secret/data/dev/x', token);
 
   const first = await login(a, 'dev', 'ops', 'a group that nobody knows here');
   assert.deepEqual(first.identity_policies, ['dev', 'ops']);
   assert.equal(await status(a, first.client_token), 200);
   assert.deepEqual((await login(a, 'ops')).identity_policies, ['ops']);
   assert.equal(await status(a, first.client_token), 403);
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  await failOver(a, b);
 
   const token = first.client_token;
   assert.equal(await status(b, token), 403);

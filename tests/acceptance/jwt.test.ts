@@ -4,9 +4,8 @@ import { test } from 'node:test';
 import { CLIENT, signer, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
-import { settled } from '../../tools/cluster/settled.ts';
+import { failOver, type Site, startPair, startSite } from '../../tools/cluster/builder.ts';
 import { serveOutside } from './outside.ts';
-import { operationToken, promote, type Site, startPair, startSite } from './site.ts';
 
 const OPEN = { token: '' };
 const HERE = 'http://localhost:8250/oidc/callback';
@@ -71,9 +70,7 @@ test('programs log in by token, users by browser and pods by Kubernetes, and a d
     await end(site, await begin(site)),
   ]) {
     assert.equal(status, 200, text);
-    const { data } = await site.must('GET', 'auth/token/lookup-self', undefined, {
-      token: json.auth.client_token,
-    });
+    const data = await site.read('auth/token/lookup-self', json.auth.client_token);
     assert.equal(data.meta.role, 'app');
   }
   issuer.stop();
@@ -111,9 +108,7 @@ test('logins and their tokens survive a promotion, and browser logins in progres
   const { byToken, byPod, begin, end } = await setUp(t, a);
   const { client_token: token } = (await byToken(a)).json.auth;
   const under = await begin(a);
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  await failOver(a, b);
 
   const renewed = await b.must('POST', 'auth/token/renew-self', {}, { token });
   assert.equal(renewed.auth.metadata.role, 'app');

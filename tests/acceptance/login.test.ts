@@ -6,12 +6,12 @@ import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { CLIENT, testIssuer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import { type Site, startSite } from '../../tools/cluster/builder.ts';
 import { type CliResult, runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { scratchFolder } from '../../tools/scratch-folder.ts';
 import { serveOutside } from './outside.ts';
-import { type Site, startSite } from './site.ts';
 
 /** The policies of the token that a login printed. */
 async function policies(site: Site, { stdout, stderr }: CliResult): Promise<readonly string[]> {
@@ -26,7 +26,7 @@ test('users and machines log in by the command line', async (t) => {
   const port = await freePort();
   const redirect = `http://127.0.0.1:${port}/oidc/callback`;
   for (const type of ['approle', 'jwt', 'oidc', 'userpass']) {
-    assert.equal((await site.cli(['auth', 'enable', type])).status, 0);
+    await site.command('auth', 'enable', type);
   }
   const found = { oidc_discovery_url: issuer.url, oidc_discovery_ca_pem: caPem };
   const role = { user_claim: 'sub', token_policies: 'app' };
@@ -37,7 +37,7 @@ test('users and machines log in by the command line', async (t) => {
   await site.must('POST', 'auth/oidc/role/dev', { ...role, allowed_redirect_uris: redirect });
   await site.must('POST', 'auth/userpass/users/ann', { password: 'a b', token_policies: 'app' });
   await site.must('POST', 'auth/approle/role/app', { token_policies: 'app' });
-  const { data: id } = await site.must('GET', 'auth/approle/role/app/role-id');
+  const id = await site.read('auth/approle/role/app/role-id');
   const { data: secret } = await site.must('POST', 'auth/approle/role/app/secret-id', {});
 
   const login = (args: readonly string[], stdin = '') =>
@@ -68,7 +68,7 @@ test('users and machines log in by the command line', async (t) => {
 
 test('a key of your own signs in transit after its import', async (t) => {
   const site = await startSite(t, 'import');
-  assert.equal((await site.cli(['secrets', 'enable', 'transit'])).status, 0);
+  await site.command('secrets', 'enable', 'transit');
   const file = join(scratchFolder(t, 'holdfast-login-'), 'key.pem');
   const { privateKey } = generateKeyPairSync('ed25519');
   writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 });
@@ -80,5 +80,5 @@ test('a key of your own signs in transit after its import', async (t) => {
   const second = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'der' });
   const args = ['transit', 'import-version', 'transit/keys/mine', '-'];
   assert.equal((await site.cli(args, { stdin: second.toString('base64') })).status, 0);
-  assert.equal((await site.must('GET', 'transit/keys/mine')).data.latest_version, 2);
+  assert.equal((await site.read('transit/keys/mine')).latest_version, 2);
 });

@@ -4,8 +4,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { passcodeOf } from '../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
-import { settled } from '../../tools/cluster/settled.ts';
-import { joinPerformanceSet, promote, type Site, startPair, startSite } from './site.ts';
+import {
+  failOver,
+  joinPerformanceSet,
+  type Site,
+  startPair,
+  startSite,
+} from '../../tools/cluster/builder.ts';
 
 const TOTP = 'identity/mfa/method/totp';
 const NO_TOKEN = { token: '' };
@@ -40,8 +45,7 @@ function validate(site: Site, mfa_request_id: string, passcode: string) {
 
 test('a login begun on the primary ends on the promoted secondary, and no passcode or secret is audited', async (t) => {
   const { a, b } = await startPair(t);
-  const file = join(b.node.folder, 'audit.log');
-  await a.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: file } });
+  const file = await a.auditToFile(join(b.node.folder, 'audit.log'));
   await a.must('PUT', 'sys/config/auditing/request-headers/x-vault-mfa', { hmac: false });
   const { url } = await enforce(a);
   const now = Date.now();
@@ -52,13 +56,11 @@ test('a login begun on the primary ends on the promoted secondary, and no passco
   const tokenOnly = await a.cli(login.toSpliced(1, 1, '-token-only'), NO_TOKEN);
   assert.deepEqual([tokenOnly.status, tokenOnly.stdout], [2, '']);
   const pending = /mfa_request_id +(\S+)/.exec((await a.cli(login, NO_TOKEN)).stdout)?.[1] ?? '';
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b);
+  await failOver(a, b);
   assert.equal((await logIn(b, 'ann', used)).status, 403);
   assert.equal((await validate(b, pending, used)).status, 403);
   const { client_token: token } = (await validate(b, pending, next)).json.auth;
-  assert.equal((await b.call('GET', 'auth/token/lookup-self', undefined, { token })).status, 200);
+  assert.equal(await b.statusOf('auth/token/lookup-self', token), 200);
   const log = readFileSync(file, 'utf8');
   assert.match(log, /"path":"sys\/mfa\/validate".*failed to satisfy enforcement/);
   for (const secret of [used, next, pending, new URL(url).searchParams.get('secret')])

@@ -4,18 +4,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Answer } from '../../tools/cluster/api.ts';
+import { type Answer, jsonLines } from '../../tools/cluster/api.ts';
+import { joinPerformanceSet, rejoin, type Site, startPair, startSite } from '../../tools/cluster/builder.ts';
+import { Load } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import {
-  joinPerformanceSet,
-  operationToken,
-  promote,
-  rejoin,
-  type Site,
-  startPair,
-  startSite,
-} from './site.ts';
 
 const EVERYTHING = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
 
@@ -75,44 +68,38 @@ async function work(site: Site, team: Team, agent: Agent, round: number): Promis
 
 test('two teams under load through a crash failover never see a name or a value of each other', async (t) => {
   const { a, b } = await startPair(t);
-  const log = join(b.node.folder, 'audit.log');
-  await a.must('POST', 'sys/audit/file', { type: 'file', options: { file_path: log } });
+  const log = await a.auditToFile(join(b.node.folder, 'audit.log'));
   const teams = [await createTeam(a, 'amber'), await createTeam(a, 'cobalt')];
   await settled(a, b);
   const agent = new Agent({ keepAlive: true, ca: [a, b].map(({ node }) => readFileSync(node.tls.caFile)) });
   t.after(() => agent.destroy());
-  const state = { serving: a, rounds: 0, goesOn: true };
+  const state = { serving: a, rounds: 0 };
   const acknowledged: [Team, string][] = [];
-  const clients = [...teams, ...teams].map(async (team) => {
-    while (state.goesOn) {
-      const name = await work(state.serving, team, agent, state.rounds++);
-      if (name !== undefined) acknowledged.push([team, name]);
-      else await new Promise((resolve) => setTimeout(resolve, 50));
-    }
-  });
+  const load = new Load(t).repeat(async (client) => {
+    const team = teams[client % teams.length] ?? assert.fail();
+    const name = await work(state.serving, team, agent, state.rounds++);
+    if (name !== undefined) acknowledged.push([team, name]);
+    else await load.rest(50);
+  }, 4);
   const moreWrites = async () => {
     const wanted = acknowledged.length + 40;
     await until('the teams write', async () => acknowledged.length >= wanted);
   };
-  try {
-    await moreWrites();
-    await b.node.stop('SIGKILL');
-    await moreWrites();
-    await a.node.stop('SIGKILL');
-    await b.resume();
-    await promote(b);
-    state.serving = b;
-    await moreWrites();
-    await a.resume();
-    await rejoin(a, b, 'former');
-    const lost = (await b.cli(['operator', 'dr', 'put-back'])).stdout;
-    for (const { word } of teams) assert.ok(lost.includes(`${word}/secret/data/key-${word}-`), lost);
-    assert.equal((await b.cli(['operator', 'dr', 'put-back', '-yes', '-all'])).status, 0);
-    await moreWrites();
-  } finally {
-    state.goesOn = false;
-    await Promise.all(clients);
-  }
+  await moreWrites();
+  await b.node.stop('SIGKILL');
+  await moreWrites();
+  await a.node.stop('SIGKILL');
+  await b.resume();
+  await b.promote();
+  state.serving = b;
+  await moreWrites();
+  await a.resume();
+  await rejoin(a, b, 'former');
+  const lost = (await b.cli(['operator', 'dr', 'put-back'])).stdout;
+  for (const { word } of teams) assert.ok(lost.includes(`${word}/secret/data/key-${word}-`), lost);
+  await b.command('operator', 'dr', 'put-back', '-yes', '-all');
+  await moreWrites();
+  await load.stop();
   for (const [{ word, token }, name] of acknowledged) {
     const { data } = await b.must('GET', `${word}/secret/data/${name}`, undefined, { token, agent });
     assert.equal(data.data.value, name);
@@ -127,10 +114,8 @@ test('two teams under load through a crash failover never see a name or a value 
       [],
     );
   }
-  const requests = readFileSync(log, 'utf8')
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line).request)
+  const requests = jsonLines(readFileSync(log, 'utf8'))
+    .map(({ request }) => request)
     .filter(({ path }) => path.startsWith('secret/data/key-'));
   assert.ok(requests.length > 100);
   for (const { path, namespace, mount_point } of requests) {
@@ -146,7 +131,11 @@ test('a drill reads a namespace, and a snapshot brings a deleted one back, with 
   const checks = join(b.node.folder, 'checks.json');
   const check = { path: 'secret/data/same', namespace: 'amber', expect: { 'data.data.value': 'amber' } };
   writeFileSync(checks, JSON.stringify([check]));
-  const flags = [`-dr-token=${await operationToken(b)}`, '-read=amber/secret/data/same', `-checks=${checks}`];
+  const flags = [
+    `-dr-token=${await b.operationToken()}`,
+    '-read=amber/secret/data/same',
+    `-checks=${checks}`,
+  ];
   const drill = await b.cli(['operator', 'dr', 'drill', '-format=json', ...flags], { token });
   assert.equal(
     drill.stdout.match(/secret\/data\/same",\s+(?:"by": "server",\s+)?"passed": true/g)?.length,
@@ -154,20 +143,14 @@ test('a drill reads a namespace, and a snapshot brings a deleted one back, with 
     drill.stdout,
   );
   const file = join(a.node.folder, 'backup.snap');
-  assert.equal((await a.cli(['operator', 'raft', 'snapshot', 'save', file])).status, 0);
+  await a.command('operator', 'raft', 'snapshot', 'save', file);
   await a.must('DELETE', 'sys/namespaces/amber');
-  assert.equal((await a.call('GET', 'amber/secret/data/same', undefined, { token })).status, 403);
-  assert.equal((await a.cli(['operator', 'raft', 'snapshot', 'restore', file])).status, 0);
-  assert.equal((await a.must('GET', 'amber/secret/data/same')).data.data.value, 'amber');
-  assert.equal((await a.call('GET', 'amber/secret/data/same', undefined, { token })).status, 403);
-  assert.equal(
-    (await a.cli(['operator', 'raft', 'snapshot', 'restore', '-revive-credentials', file])).status,
-    0,
-  );
-  assert.equal(
-    (await a.must('GET', 'amber/secret/data/same', undefined, { token })).data.data.value,
-    'amber',
-  );
+  assert.equal(await a.statusOf('amber/secret/data/same', token), 403);
+  await a.command('operator', 'raft', 'snapshot', 'restore', file);
+  assert.equal((await a.read('amber/secret/data/same')).data.value, 'amber');
+  assert.equal(await a.statusOf('amber/secret/data/same', token), 403);
+  await a.command('operator', 'raft', 'snapshot', 'restore', '-revive-credentials', file);
+  assert.equal((await a.read('amber/secret/data/same', token)).data.value, 'amber');
 });
 
 test('a performance secondary serves one namespace, and never gets the other', async (t) => {
@@ -177,7 +160,7 @@ test('a performance secondary serves one namespace, and never gets the other', a
   await joinPerformanceSet(eu, us, { mode: 'deny', paths: ['cobalt/'] });
   const token = await login(us, 'amber');
   await us.must('POST', 'amber/secret/data/same', { data: { value: 'from us' } }, { token });
-  assert.equal((await eu.must('GET', 'amber/secret/data/same')).data.data.value, 'from us');
+  assert.equal((await eu.read('amber/secret/data/same')).data.value, 'from us');
   const options = { token: '', headers: { 'x-vault-namespace': 'cobalt' } };
   assert.equal(
     (await us.call('POST', 'auth/userpass/login/admin', { password: 'cobalt' }, options)).status,

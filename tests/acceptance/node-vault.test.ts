@@ -1,15 +1,17 @@
 /** An unmodified client library: node-vault from npm, from the first init to the failover and back. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import nodeVault from 'node-vault';
+import { DR, startUninitialized } from '../../tools/cluster/builder.ts';
 import { type ClusterNode, until } from '../../tools/cluster/node.ts';
-import { decodeModern, PATH_DISABLED, startUninitialized, W1, W2, W3, W4, W5 } from './site.ts';
+import { decodeModern } from '../../tools/cluster/site.ts';
+import { PATH_DISABLED, W1, W2, W3, W4, W5 } from './warnings.ts';
 
 type Client = ReturnType<typeof nodeVault>;
 
-const DR = 'sys/replication/dr';
 const DENIED_BY_POLICY = '1 error occurred:\n\t* permission denied\n\n';
 const INVALID_TOKEN = '2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n';
 const OPERATION = `${DR}/secondary/generate-operation-token`;

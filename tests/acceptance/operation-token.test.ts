@@ -1,8 +1,9 @@
 /** DR operation tokens over HTTP. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Site, startPair } from '../../tools/cluster/builder.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { decodeModern, operationToken, promote, type Site, startPair } from './site.ts';
+import { decodeModern } from '../../tools/cluster/site.ts';
 
 const ATTEMPT = 'sys/replication/dr/secondary/generate-operation-token/attempt';
 const UPDATE = 'sys/replication/dr/secondary/generate-operation-token/update';
@@ -131,7 +132,7 @@ test('the 2018 form of the OTP gives a UUID', async (t) => {
     `-otp=${otp}`,
   ]);
   assert.equal(decoded.stdout.trim(), token);
-  assert.deepEqual((await promote(b, token)).data, null);
+  assert.deepEqual((await b.promote(token)).data, null);
 });
 
 test('wrong shares never end the attempt of the others', async (t) => {
@@ -156,8 +157,8 @@ test('wrong shares never end the attempt of the others', async (t) => {
 
 test('a token is gone after delete, and a second replaces the first', async (t) => {
   const { b } = await startPair(t);
-  const first = await operationToken(b);
-  const second = await operationToken(b);
+  const first = await b.operationToken();
+  const second = await b.operationToken();
   const check = (token: string) =>
     b.call('POST', 'sys/replication/dr/secondary/merkle-check', { dr_operation_token: token }, open);
   assert.equal((await check(first)).status, 403);
@@ -177,7 +178,7 @@ test('a token is gone after delete, and a second replaces the first', async (t) 
 });
 
 async function batchToken(a: Site, role: string, paths: string): Promise<string> {
-  await a.must('PUT', `sys/policies/acl/${role}`, { policy: paths });
+  await a.putPolicy(role, paths);
   await a.must('POST', `auth/token/roles/${role}`, {
     orphan: true,
     renewable: false,
@@ -196,9 +197,7 @@ test('a batch DR token works for exactly the paths of its policy, also when the 
     'other',
     'path "sys/replication/dr/secondary/recover" { capabilities = ["update"] }',
   );
-  const child = (
-    await a.must('POST', 'auth/token/create', { type: 'batch', policies: ['failover'], ttl: '8h' })
-  ).auth.client_token;
+  const child = await a.createToken({ type: 'batch', policies: ['failover'], ttl: '8h' });
   const short = (await a.must('POST', 'auth/token/create/failover', { ttl: '1s' })).auth.client_token;
   await settled(a, b);
   await a.node.stop('SIGKILL');
@@ -210,5 +209,5 @@ test('a batch DR token works for exactly the paths of its policy, also when the 
   assert.equal((await use('promote', child)).status, 403);
   assert.equal((await use('promote', short)).status, 403);
   assert.equal((await b.drStatus()).mode, 'secondary');
-  await promote(b, good);
+  await b.promote(good);
 });

@@ -1,13 +1,12 @@
 /** Serves a mock issuer or API server on a socket, with or without TLS, so that a real server can call it. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createServer as createPlainServer, type RequestListener } from 'node:http';
 import { createServer } from 'node:https';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { HttpReply, OutboundRequest } from '@holdfast/core/base/outside';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
 import { listenLocally } from '../../tools/cluster/ports.ts';
-import type { Cleanup } from './site.ts';
+import { scratchFolder } from '../../tools/scratch-folder.ts';
 
 type Answering = { answer(question: OutboundRequest): Promise<HttpReply> };
 
@@ -17,7 +16,7 @@ export async function serveOutside<T extends Answering>(
   make: (url: string) => T | Promise<T>,
   scheme: 'https' | 'http' = 'https',
 ): Promise<{ readonly server: T; readonly caPem: string }> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-outside-'));
+  const folder = scratchFolder(t, 'holdfast-outside-');
   const tls = await writeTlsFiles(folder, { hosts: ['127.0.0.1'] });
   let made: T | undefined;
   const serve: RequestListener = async (request, response) => {
@@ -39,11 +38,7 @@ export async function serveOutside<T extends Answering>(
   const listener = scheme === 'http' ? createPlainServer(serve) : createServer(identity, serve);
   const port = await listenLocally(listener);
   const url = `${scheme}://127.0.0.1:${port}`;
-  t.after(async () => {
-    listener.close();
-    listener.closeAllConnections();
-    rmSync(folder, { recursive: true, force: true });
-  });
+  t.after(async () => listener.close().closeAllConnections());
   made = await make(url);
   return { server: made, caPem: readFileSync(tls.caFile, 'utf8') };
 }

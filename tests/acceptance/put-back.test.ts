@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { rejoin, type Site, startPair, startSite } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, promote, rejoin, type Site, startPair, startSite } from './site.ts';
 
 const LOGIN = { role_id: 'app', secret_id: 'three' };
 const TIGHTENED = [
@@ -15,11 +15,7 @@ const TIGHTENED = [
   'auth/approle/role/app/secret-id',
 ];
 
-async function dr(site: Site, ...words: string[]): Promise<string> {
-  const { status, stdout, stderr } = await site.cli(['operator', 'dr', ...words]);
-  assert.equal(status, 0, stdout + stderr);
-  return stdout;
-}
+const dr = (site: Site, ...words: string[]) => site.command('operator', 'dr', ...words);
 
 async function open(site: Site): Promise<void> {
   await site.must('POST', 'sys/mounts/pki', { type: 'pki' });
@@ -34,7 +30,7 @@ async function open(site: Site): Promise<void> {
 async function tighten(site: Site, log: string): Promise<void> {
   await site.must('POST', 'pki/roles/web', { allowed_domains: 'example.com', key_type: 'ec', ttl: '1h' });
   await site.must('DELETE', 'auth/token/roles/ci');
-  await site.must('POST', 'sys/audit/file', { type: 'file', options: { file_path: log } });
+  await site.auditToFile(log);
   for (const _use of [1, 2]) await site.must('POST', 'auth/approle/login', LOGIN);
 }
 
@@ -42,13 +38,10 @@ async function tighten(site: Site, log: string): Promise<void> {
 async function failOverAndRejoin(a: Site, b: Site): Promise<void> {
   await a.node.stop('SIGKILL');
   await b.resume();
-  await promote(b);
+  await b.promote();
   await a.resume();
   await rejoin(a, b, 'back');
-  await until(
-    'the set is known',
-    async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
-  );
+  await until('the set is known', async () => (await b.read('sys/replication/dr/put-back')).sets.length > 0);
 }
 
 function assertNames(output: string): void {
@@ -62,7 +55,7 @@ function assertNames(output: string): void {
 
 async function assertTightensAgain(site: Site, log: string): Promise<void> {
   assertNames(await dr(site, 'put-back'));
-  assert.equal((await site.call('GET', 'auth/token/roles/ci')).status, 404);
+  assert.equal(await site.statusOf('auth/token/roles/ci'), 404);
   const issue = async () => (await site.call('POST', 'pki/issue/web', { common_name: 'evil.test' })).status;
   assert.equal(await issue(), 200);
   assert.match(await dr(site, 'put-back', '-yes', ...TIGHTENED), /put back: 2\./);
@@ -86,8 +79,8 @@ test('the restrictions and backup schedules that a crash failover lost are named
   });
   await failOverAndRejoin(a, b);
 
-  const { id } = (await b.must('GET', 'sys/replication/dr/put-back')).data.sets[0];
-  const token = `-dr-token=${await operationToken(a)}`;
+  const { id } = (await b.read('sys/replication/dr/put-back')).sets[0];
+  const token = `-dr-token=${await a.operationToken()}`;
   assertNames(await dr(a, 'stranded', token, id));
   const exported = await dr(a, 'stranded', 'export', token, id);
   assertNames(exported);
@@ -103,7 +96,7 @@ test('a restore undoes a restriction, but neither auditing nor the uses of a sec
   const site = await startSite(t, 'a');
   const [log, file] = [join(site.node.folder, 'audit.log'), join(site.node.folder, 'backup.snap')];
   const snapshot = async (...words: string[]) =>
-    assert.equal((await site.cli(['operator', 'raft', 'snapshot', ...words, file])).status, 0);
+    await site.command('operator', 'raft', 'snapshot', ...words, file);
   const login = async () => (await site.call('POST', 'auth/approle/login', LOGIN)).status;
   await open(site);
   await snapshot('save');
@@ -125,7 +118,7 @@ test('a secret that followed a lost move returns after the move, or where an adm
   await a.must('POST', 'sys/remount', { from: 'shop/secret', to: 'payroll/secret' });
   for (const name of ['bank', 'tax']) await a.must('POST', `payroll/secret/${name}`, { v: name });
   await failOverAndRejoin(a, b);
-  const status = async (path: string) => (await b.call('GET', path)).status;
+  const status = (path: string) => b.statusOf(path);
 
   const waiting = await b.cli(['operator', 'dr', 'put-back', '-yes', 'payroll/secret/bank']);
   assert.deepEqual([waiting.status, await status('shop/secret/bank')], [2, 404]);

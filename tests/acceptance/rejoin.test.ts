@@ -1,27 +1,18 @@
 /** The old primary returns: fences, stranded writes, failback. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { demoteDrained, rejoin, startPair } from '../../tools/cluster/builder.ts';
+import { expectExit } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import {
-  activationToken,
-  demoteDrained,
-  get,
-  operationToken,
-  promote,
-  put,
-  rejoin,
-  startPair,
-  W4,
-  W5,
-} from './site.ts';
+import { W4, W5 } from './warnings.ts';
 
 const UPDATE_PRIMARY = 'sys/replication/dr/secondary/update-primary';
 
 test('a demoted primary rejoins by differences, without a wipe', async (t) => {
   const { a, b } = await startPair(t);
   const blob = 'y'.repeat(20_000);
-  for (let i = 0; i < 100; i++) await put(a, `bulk/${i}`, blob);
+  for (let i = 0; i < 100; i++) await a.put(`bulk/${i}`, blob);
   await settled(a, b);
   const setId = (await a.drStatus()).cluster_id;
   const demoted = await a.must('POST', 'sys/replication/dr/primary/demote', {});
@@ -29,9 +20,9 @@ test('a demoted primary rejoins by differences, without a wipe', async (t) => {
   await until('the demoted cluster is idle', async () => (await a.drStatus()).state === 'idle');
   const idle = await a.drStatus();
   assert.deepEqual([idle.mode, idle.cluster_id, 'secondary_id' in idle], ['secondary', setId, false]);
-  assert.equal((await a.call('GET', 'sys/health', undefined, { token: '' })).status, 472);
-  await promote(b);
-  for (let i = 0; i < 5; i++) await put(b, `new/${i}`, i);
+  assert.equal(await a.statusOf('sys/health', ''), 472);
+  await b.promote();
+  for (let i = 0; i < 5; i++) await b.put(`new/${i}`, i);
   await rejoin(a, b, 'a-again');
   const status = await a.drStatus();
   assert.equal(status.cluster_id, setId);
@@ -45,16 +36,15 @@ test('a demoted primary rejoins by differences, without a wipe', async (t) => {
 
 test('update-primary: forget the primary, wrong sets, wrong forms', async (t) => {
   const { a, b } = await startPair(t);
-  const token = await operationToken(b);
-  const update = (body: object) =>
-    b.call('POST', UPDATE_PRIMARY, { dr_operation_token: token, ...body }, { token: '' });
+  const token = await b.operationToken();
+  const update = (body: object) => b.tryOperation(UPDATE_PRIMARY, token, body);
   assert.equal((await update({})).status, 400);
   assert.equal((await update({ token: 'x', update_primary_addrs: ['127.0.0.1:1'] })).status, 400);
   assert.equal((await update({ token: '' })).status, 200);
   await until('it is idle', async () => (await b.drStatus()).state === 'idle');
   assert.equal((await b.drStatus()).mode, 'secondary');
-  await put(a, 'while-idle', 1);
-  const again = await activationToken(a, 'again');
+  await a.put('while-idle', 1);
+  const again = await a.activationToken('again');
   assert.equal((await update({ token: again, ca_file: a.node.tls.caFile })).status, 200);
   await settled(a, b);
   const moved = await update({ update_primary_addrs: [`127.0.0.1:${a.node.clusterPort}`] });
@@ -62,36 +52,34 @@ test('update-primary: forget the primary, wrong sets, wrong forms', async (t) =>
   await settled(a, b);
 
   const { a: stranger } = await startPair(t);
-  const foreign = (
-    await stranger.must('POST', 'sys/replication/dr/primary/secondary-token', { id: 'foreign' })
-  ).wrap_info.token;
+  const foreign = await stranger.activationToken('foreign');
   const refused = await update({ token: foreign, ca_file: stranger.node.tls.caFile });
   assert.equal(refused.status, 400, refused.text);
   await until(
     'it goes on with its own set',
     async () => (await b.drStatus()).cluster_id === undefined || (await b.drStatus()).mode === 'secondary',
   );
-  await put(a, 'still', 1);
+  await a.put('still', 1);
   await settled(a, b);
 });
 
 test('a primary that comes back after a promotion is fenced on contact and keeps its unreplicated writes', async (t) => {
   const { a, b } = await startPair(t);
-  await put(a, 'both', 1);
+  await a.put('both', 1);
   await settled(a, b);
   // The old primary continues alone: its DR secondary is stopped, as if the sites were partitioned.
   await b.node.stop('SIGKILL');
-  for (let i = 0; i < 3; i++) assert.equal((await put(a, `only-a/${i}`, i)).status, 200);
+  for (let i = 0; i < 3; i++) assert.equal((await a.put(`only-a/${i}`, i)).status, 200);
   await a.node.stop('SIGKILL');
   await b.resume();
-  await promote(b);
-  assert.equal((await put(b, 'only-b', 1)).status, 200);
+  await b.promote();
+  assert.equal((await b.put('only-b', 1)).status, 200);
   await a.resume();
   await until('the old primary is fenced', async () => (await a.drStatus()).fenced?.epoch?.counter === 2);
-  const write = await put(a, 'too-late', 1);
+  const write = await a.put('too-late', 1);
   assert.equal(write.status, 503);
   assert.match(write.json.errors[0], /fenced/);
-  assert.equal((await a.call('GET', 'sys/health', undefined, { token: '' })).status, 503);
+  assert.equal(await a.statusOf('sys/health', ''), 503);
   // A restart does not forget it.
   await a.restart();
   assert.equal((await a.drStatus()).fenced.epoch.counter, 2);
@@ -99,7 +87,7 @@ test('a primary that comes back after a promotion is fenced on contact and keeps
   await rejoin(a, b, 'a-again');
   const status = await a.drStatus();
   assert.equal(status.stranded_sets, 1, JSON.stringify(status));
-  const token = await operationToken(a);
+  const token = await a.operationToken();
   // Both sites lead to it, with the commands that the guide gives.
   await until('the new primary knows', async () => (await b.drStatus()).last_promotion.stranded_records > 0);
   const there = await b.cli(['operator', 'dr', 'stranded']);
@@ -110,27 +98,27 @@ test('a primary that comes back after a promotion is fenced on contact and keeps
   assert.match((await b.cli(['operator', 'dr', 'status'])).stdout, /^Stranded Writes .* kept on a-again /m);
   assert.match((await a.cli(['operator', 'dr', 'stranded', `-dr-token=${token}`])).stdout, /^id /);
   const stranded = 'sys/replication/dr/secondary/stranded';
-  const [set] = (await a.must('GET', stranded, undefined, { token })).data.sets;
-  assert.equal((await a.call('GET', `${stranded}/${set.id}/records`, undefined, { token: '' })).status, 400);
-  const { records } = (await a.must('GET', `${stranded}/${set.id}/records`, undefined, { token })).data;
+  const [set] = (await a.read(stranded, token)).sets;
+  assert.equal(await a.statusOf(`${stranded}/${set.id}/records`, ''), 400);
+  const { records } = await a.read(`${stranded}/${set.id}/records`, token);
   const data = records.filter((row: { path: string | null }) => row.path?.startsWith('secret/data/'));
   assert.deepEqual(
     data.map((row: { path: string; version: number; value: unknown }) => [row.path, row.version, row.value]),
     [0, 1, 2].map((i) => [`secret/data/only-a/${i}`, 1, { value: i }]),
   );
   await b.node.stop('SIGKILL');
-  await promote(a);
-  assert.equal(await get(a, 'only-b'), 1);
-  assert.equal(await get(a, 'both'), 1);
-  assert.equal(await get(a, 'only-a/0'), undefined);
+  await a.promote();
+  assert.equal(await a.get('only-b'), 1);
+  assert.equal(await a.get('both'), 1);
+  assert.equal(await a.get('only-a/0'), undefined);
 });
 
 test('key holders bring a replaced primary back when no token is left that it knows', async (t) => {
   const { a, b } = await startPair(t);
   await a.node.stop('SIGKILL');
-  await promote(b);
+  await b.promote();
   // A token that only the new primary knows is invalid on the old one.
-  const later = (await b.must('POST', 'auth/token/create', { policies: ['root'] })).auth.client_token;
+  const later = await b.createToken({ policies: ['root'] });
   await a.resume();
   await until('the old primary is fenced', async () => (await a.drStatus()).role === 'fenced');
   const demote = 'sys/replication/dr/primary/demote';
@@ -140,19 +128,13 @@ test('key holders bring a replaced primary back when no token is left that it kn
   const root = await a.cli(['operator', 'generate-root', '-init'], { token: '' });
   assert.equal(root.status, 2);
   assert.match(root.stderr, /generate-root -dr-token/);
-  const operation = await operationToken(a);
-  const early = await a.call(
-    'POST',
-    UPDATE_PRIMARY,
-    { dr_operation_token: operation, token: 'x' },
-    { token: '' },
-  );
+  const operation = await a.operationToken();
+  const early = await a.tryOperation(UPDATE_PRIMARY, operation, { token: 'x' });
   assert.equal(early.status, 400);
   assert.match(early.json.errors[0], /demote this cluster/);
-  const demoted = await a.cli(['write', demote, `dr_operation_token=${operation}`], { token: '' });
-  assert.equal(demoted.status, 0, demoted.stderr);
+  expectExit(await a.cli(['write', demote, `dr_operation_token=${operation}`], { token: '' }));
   assert.equal((await a.drStatus()).role, 'replaced');
-  const token = await activationToken(b, 'a-again');
+  const token = await b.activationToken('a-again');
   const body = { dr_operation_token: operation, token, ca_file: b.node.tls.caFile };
   await a.must('POST', UPDATE_PRIMARY, body, { token: '' });
   await settled(b, a);
@@ -169,7 +151,7 @@ test('ten failovers and failbacks under a writer lose no acknowledged write', as
     const writer = (async () => {
       for (let i = 0; !stop; i++) {
         const path = `loop/${round}/${i}`;
-        const answer = await put(target, path, path).catch(() => undefined);
+        const answer = await target.put(path, path).catch(() => undefined);
         if (answer?.status === 200) acknowledged.push(path);
         else if (answer !== undefined) break;
       }
@@ -179,11 +161,11 @@ test('ten failovers and failbacks under a writer lose no acknowledged write', as
     await demoteDrained(primary, standby);
     stop = true;
     await writer;
-    await promote(standby);
+    await standby.promote();
     await rejoin(primary, standby, `round-${round}`);
     [primary, standby] = [standby, primary];
   }
-  for (const path of acknowledged) assert.equal(await get(primary, path), path, path);
+  for (const path of acknowledged) assert.equal(await primary.get(path), path, path);
   assert.ok(acknowledged.length > 50);
   await settled(primary, standby);
 });
@@ -203,32 +185,21 @@ test('disabling a primary ends the replication set', async (t) => {
     'the old secondary lost its primary',
     async () => (await b.drStatus()).connection_state !== 'ready',
   );
-  const token = (await a.must('POST', 'sys/replication/dr/primary/secondary-token', { id: 'secondary' }))
-    .wrap_info.token;
-  const update = await b.call(
-    'POST',
-    UPDATE_PRIMARY,
-    { dr_operation_token: await operationToken(b), token, ca_file: a.node.tls.caFile },
-    { token: '' },
-  );
+  const token = await a.activationToken('secondary');
+  const update = await b.tryOperation(UPDATE_PRIMARY, await b.operationToken(), {
+    token,
+    ca_file: a.node.tls.caFile,
+  });
   assert.equal(update.status, 400, 'a member of another set must not join without a wipe');
 });
 
 test('a DR secondary that leaves its set serves alone', async (t) => {
   const { a, b } = await startPair(t);
-  await put(a, 'x', 1);
+  await a.put('x', 1);
   await settled(a, b);
-  const answer = await b.must(
-    'POST',
-    'sys/replication/dr/secondary/disable',
-    { dr_operation_token: await operationToken(b) },
-    { token: '' },
-  );
+  const answer = await b.operate('sys/replication/dr/secondary/disable', await b.operationToken());
   assert.deepEqual(answer.warnings, [W5]);
-  await until(
-    'it serves',
-    async () => (await b.call('GET', 'sys/health', undefined, { token: '' })).status === 200,
-  );
+  await until('it serves', async () => (await b.statusOf('sys/health', '')) === 200);
   assert.deepEqual(await b.drStatus(), { mode: 'disabled' });
-  assert.equal(await get(b, 'x'), 1);
+  assert.equal(await b.get('x'), 1);
 });

@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { startPair, startSite } from '../../tools/cluster/builder.ts';
+import { expectExit } from '../../tools/cluster/cli.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, PATH_DISABLED, put, startPair, startSite } from './site.ts';
+import { PATH_DISABLED } from './warnings.ts';
 
 test('a DR secondary serves no client, and says so with the exact text', async (t) => {
   const { a, b } = await startPair(t);
-  await put(a, 'x', 1);
+  await a.put('x', 1);
   await settled(a, b);
   const closed: [string, string, unknown?][] = [
     ['GET', 'secret/data/x'],
@@ -51,7 +53,7 @@ test('a DR secondary serves no client, and says so with the exact text', async (
   assert.equal(health.status, 472);
   assert.equal(health.json.replication_dr_mode, 'secondary');
   assert.equal((await b.call('HEAD', 'sys/health', undefined, { token: '' })).status, 472);
-  assert.equal((await b.call('GET', 'sys/health?drsecondarycode=200', undefined, { token: '' })).status, 200);
+  assert.equal(await b.statusOf('sys/health?drsecondarycode=200', ''), 200);
   for (const path of [
     'sys/leader',
     'sys/seal-status',
@@ -60,9 +62,9 @@ test('a DR secondary serves no client, and says so with the exact text', async (
     'sys/replication/dr/status',
     'sys/replication/performance/status',
   ]) {
-    assert.equal((await b.call('GET', path, undefined, { token: '' })).status, 200, path);
+    assert.equal(await b.statusOf(path, ''), 200, path);
   }
-  const both = (await b.must('GET', 'sys/replication/status', undefined, { token: '' })).data;
+  const both = await b.read('sys/replication/status', '');
   assert.deepEqual(both.performance, { mode: 'disabled' });
   assert.equal(both.dr.mode, 'secondary');
 });
@@ -82,10 +84,10 @@ test('the operations of a DR secondary need a DR operation token', async (t) => 
     const none = await b.call('POST', path, {}, { token: '' });
     assert.equal(none.status, 400, `${name}: ${none.text}`);
     assert.deepEqual(none.json.errors, ['DR operation token was not provided'], name);
-    const wrong = await b.call('POST', path, { dr_operation_token: 'hvs.wrong' }, { token: '' });
+    const wrong = await b.tryOperation(path, 'hvs.wrong');
     assert.equal(wrong.status, 403, name);
     assert.deepEqual(wrong.json.errors, ['permission denied'], name);
-    const root = await b.call('POST', path, { dr_operation_token: b.rootToken }, { token: '' });
+    const root = await b.tryOperation(path, b.rootToken);
     assert.equal(root.status, 403, `${name} with the root token`);
   }
   assert.equal((await b.drStatus()).mode, 'secondary');
@@ -94,12 +96,7 @@ test('the operations of a DR secondary need a DR operation token', async (t) => 
 test('a cluster that is not a DR secondary says so', async (t) => {
   const a = await startSite(t, 'a');
   for (const name of ['promote', 'disable', 'update-primary', 'generate-operation-token/attempt']) {
-    const answer = await a.call(
-      'POST',
-      `sys/replication/dr/secondary/${name}`,
-      { dr_operation_token: 'x' },
-      { token: '' },
-    );
+    const answer = await a.tryOperation(`sys/replication/dr/secondary/${name}`, 'x');
     assert.equal(answer.status, 400, name);
     assert.deepEqual(answer.json.errors, ['Not a DR secondary.'], name);
   }
@@ -108,14 +105,12 @@ test('a cluster that is not a DR secondary says so', async (t) => {
 test('a DR operation token shows the nodes of a DR secondary, and in the end seals it', async (t) => {
   const { a, b } = await startPair(t);
   await settled(a, b);
-  const token = await operationToken(b);
+  const token = await b.operationToken();
   const raft = (...args: readonly string[]) => b.cli(['operator', 'raft', ...args], { token: '' });
-  const peers = await raft('list-peers', `-dr-token=${token}`);
-  assert.equal(peers.status, 0, peers.stderr);
+  const peers = expectExit(await raft('list-peers', `-dr-token=${token}`));
   assert.match(peers.stdout, new RegExp(`^b +127\\.0\\.0\\.1:${b.node.clusterPort} +leader +true$`, 'm'));
   assert.match((await raft('list-peers')).stderr, /path disabled|DR operation token was not provided/);
-  const set = await raft('autopilot', 'set-config', `-dr-token=${token}`, '-max-trailing-logs=77');
-  assert.equal(set.status, 0, set.stderr);
+  expectExit(await raft('autopilot', 'set-config', `-dr-token=${token}`, '-max-trailing-logs=77'));
   const settings = await raft('autopilot', 'get-config', `-dr-token=${token}`, '-format=json');
   assert.equal(JSON.parse(settings.stdout).max_trailing_logs, 77);
   const state = await raft('autopilot', 'state', `-dr-token=${token}`);
@@ -126,27 +121,21 @@ test('a DR operation token shows the nodes of a DR secondary, and in the end sea
 
   const onA = await a.must('GET', 'sys/storage/raft/configuration');
   assert.equal(onA.data.config.servers[0].node_id, 'a');
-  assert.equal(
-    (await a.must('GET', 'sys/storage/raft/autopilot/configuration')).data.max_trailing_logs,
-    1000,
-  );
+  assert.equal((await a.read('sys/storage/raft/autopilot/configuration')).max_trailing_logs, 1000);
 
   assert.equal((await b.cli(['operator', 'step-down'], { token: 'hvs.wrong' })).status, 2);
-  const down = await b.cli(['operator', 'step-down'], { token });
-  assert.equal(down.status, 0, down.stderr);
-  const sealed = await b.cli(['operator', 'seal'], { token });
-  assert.equal(sealed.status, 0, sealed.stderr);
-  assert.equal((await b.must('GET', 'sys/seal-status', undefined, { token: '' })).sealed, true);
+  expectExit(await b.cli(['operator', 'step-down'], { token }));
+  expectExit(await b.cli(['operator', 'seal'], { token }));
+  assert.equal((await b.sealStatus()).sealed, true);
   await b.unseal(a.keys);
-  await put(a, 'after', 1);
+  await a.put('after', 1);
   await settled(a, b);
 });
 
 test('a DR secondary writes nothing to audit devices and keeps a record of its own', async (t) => {
   const { a, b } = await startPair(t);
-  const file = join(a.node.folder, 'audit.log');
-  await a.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: file } });
-  await put(a, 'x', 'a-secret-value');
+  const file = await a.auditToFile();
+  await a.put('x', 'a-secret-value');
   await settled(a, b);
   const lines = readFileSync(file, 'utf8');
   assert.ok(lines.includes('secret/data/x'));
@@ -154,13 +143,8 @@ test('a DR secondary writes nothing to audit devices and keeps a record of its o
   assert.equal(statSync(file).mode & 0o777, 0o600);
   const before = statSync(file).size;
 
-  const token = await operationToken(b);
-  await b.must(
-    'POST',
-    'sys/replication/dr/secondary/merkle-check',
-    { dr_operation_token: token },
-    { token: '' },
-  );
+  const token = await b.operationToken();
+  await b.operate('sys/replication/dr/secondary/merkle-check', token);
   assert.equal(statSync(file).size, before);
   const log = readFileSync(b.node.logFile, 'utf8');
   const record = [

@@ -1,14 +1,18 @@
 /** The barrier of the system tests: what it waits for, and what it says meanwhile. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import {
+  follow,
+  joinPerformanceSet,
+  startRaftCluster,
+  startSite,
+  staticSeal,
+} from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { type Part, settled, unsettled } from '../../tools/cluster/settled.ts';
-import { Random } from '../chaos/random.ts';
+import { insist } from '../../tools/cluster/site.ts';
 import { Relay } from '../chaos/relay.ts';
-import { insist, unseal } from './nodes/cluster.ts';
-import { becomesUnsealed, sealStatus, startRaftCluster } from './nodes/raft-cluster.ts';
-import { follow, joinPerformanceSet, put, startSite, staticSeal } from './site.ts';
+import { unseal } from './nodes/handover.ts';
 
 const EXAMINATIONS = 10;
 
@@ -33,22 +37,21 @@ async function assertHolds(
 }
 
 test('the barrier waits for a DR secondary and a performance secondary', async (t) => {
-  const link = await Relay.open(new Random(1));
-  t.after(() => link.close());
+  const link = await Relay.of(t);
   const [a, b, c] = await Promise.all([
     startSite(t, 'a', { advertisedCluster: link.address }),
     startSite(t, 'b'),
     startSite(t, 'c'),
   ]);
   link.forwardTo(a.node.clusterPort);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.mountSecrets();
   assert.deepEqual(await unsettled(a, b), ['b is not a secondary']);
   await follow(a, b);
   await joinPerformanceSet(a, c);
 
   await t.test('while they lag', async () => {
     link.partition();
-    assert.equal((await put(a, 'late', 1)).status, 200);
+    assert.equal((await a.put('late', 1)).status, 200);
     const { last_wal } = await a.drStatus();
     // On a slow machine they notice the partition meanwhile.
     const lags = ['b', 'c'].map(
@@ -73,33 +76,32 @@ test('the barrier waits for a DR secondary and a performance secondary', async (
 });
 
 test('the barrier waits for every running node of a Raft cluster', async (t) => {
-  const { sites, active } = await startRaftCluster(t, 'raft', 3);
-  const former = await active();
-  const others = sites.filter((site) => site !== former);
+  const raft = await startRaftCluster(t, 'raft', 3);
+  const former = await raft.serving();
+  const others = raft.servers.filter((site) => site !== former);
   await former.stop('SIGKILL');
-  await settled(sites);
+  await settled(raft);
   const views = await Promise.all(others.map((site) => site.must('GET', 'sys/leader')));
   assert.equal(views.filter(({ is_self }) => is_self).length, 1);
 
   const { raft_applied_index: index } = views.find(({ is_self }) => is_self);
   await former.node.start();
-  await assertHolds([sites], [new RegExp(`^${former.node.name} is sealed$`)], () => unseal(former));
+  await assertHolds([raft], [new RegExp(`^${former.node.name} is sealed$`)], () => unseal(former));
   assert.ok((await former.must('GET', 'sys/leader')).raft_applied_index >= index);
 });
 
 test('the barrier does not wait for a standby node that is prepared for a seal migration', async (t) => {
   const seal = staticSeal();
-  const { sites, active } = await startRaftCluster(t, 'raft', 3, { node: () => ({ extraConfig: seal }) });
-  const leader = await active();
-  const standby = sites.find((site) => site !== leader) ?? assert.fail();
-  const { configFile } = standby.node;
+  const raft = await startRaftCluster(t, 'raft', 3, { node: () => ({ extraConfig: seal }) });
+  const leader = await raft.serving();
+  const standby = raft.servers.find((site) => site !== leader) ?? assert.fail();
   const both = `${seal.replace('{', '{\n  disabled = "true"')}\n${staticSeal('two')}`;
   await standby.stop();
-  writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(seal, both));
+  standby.node.reconfigure(seal, both);
   await standby.node.start();
   for (const key of standby.keys.slice(0, standby.threshold))
     await insist(standby, 'sys/unseal', { key, migrate: true });
-  await becomesUnsealed(standby);
-  assert.equal((await sealStatus(standby)).migration, true);
-  await settled(sites);
+  await standby.becomesUnsealed();
+  assert.equal((await standby.sealStatus()).migration, true);
+  await settled(raft);
 });

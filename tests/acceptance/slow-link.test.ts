@@ -1,30 +1,28 @@
 /** A link that carries less than the primary writes. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { activatePerformance, PERFORMANCE } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { World } from '../chaos/world.ts';
-import { operationToken, put } from './site.ts';
 
-const PERFORMANCE = 'sys/replication/performance';
 const BYTES_PER_SECOND = 100_000;
 
 test('the doctor says that replication cannot keep up, and the connection stays', async (t) => {
   const world = new World(1);
   t.after(() => world.end());
   const { a, b } = await world.pair();
-  const token = await operationToken(b.site);
-  const doctor = async () =>
-    (await b.site.must('POST', 'sys/replication/dr/doctor', { dr_operation_token: token }, { token: '' }))
-      .data;
+  const token = await b.site.operationToken();
+  const doctor = async () => (await b.site.operate('sys/replication/dr/doctor', token)).data;
   const idle = await eventually(doctor, ({ links }) => links?.[0].write_bytes_per_second !== null);
   assert.partialDeepStrictEqual(idle.links, [{ state: 'go', throughput_bytes_per_second: null }]);
 
   a.links.both({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 });
   const stop = world.inBackground(async () => {
-    await put(a.site, 'large', 'x'.repeat(5 * BYTES_PER_SECOND));
+    await a.site.put('large', 'x'.repeat(5 * BYTES_PER_SECOND));
     await sleep(1000);
   });
   const busy = await eventually(doctor, ({ links }) => links?.[0].state === 'warn');
@@ -46,25 +44,20 @@ test('on a performance link too, heartbeats pass a large secret, and the doctor 
   t.after(() => world.end());
   const [a, b] = await Promise.all([world.addSite('a'), world.addSite('b')]);
   const login = { password: 'correct horse' };
-  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.site.mountSecrets();
   await a.site.must('POST', 'sys/auth/userpass', { type: 'userpass' });
-  await a.site.must('PUT', 'sys/policies/acl/admin', {
-    policy: 'path "*" { capabilities = ["create", "read", "update", "sudo"] }',
-  });
+  await a.site.putPolicy('admin', 'path "*" { capabilities = ["create", "read", "update", "sudo"] }');
   await a.site.must('POST', 'auth/userpass/users/admin', { ...login, policies: 'admin' });
-  await a.site.must('POST', `${PERFORMANCE}/primary/enable`, {});
-  const { wrap_info } = await a.site.must('POST', `${PERFORMANCE}/primary/secondary-token`, { id: 'b' });
-  const activation = { token: wrap_info.token, ca_file: a.site.node.tls.caFile };
-  await b.site.must('POST', `${PERFORMANCE}/secondary/enable`, activation);
+  await activatePerformance(a.site, b.site, 'b');
   const { json } = await eventually(
-    () => b.site.call('POST', 'auth/userpass/login/admin', login, { token: '' }),
+    () => b.site.tryLogin('auth/userpass/login/admin', login),
     ({ status }) => status === 200,
   );
   const admin = { token: json.auth.client_token };
 
   a.links.both({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 50 });
   const stop = world.inBackground(async () => {
-    await put(a.site, 'large', 'x'.repeat(9 * BYTES_PER_SECOND));
+    await a.site.put('large', 'x'.repeat(9 * BYTES_PER_SECOND));
     await sleep(2000);
   });
   const doctor = async () => (await b.site.must('POST', `${PERFORMANCE}/doctor`, {}, admin)).data;
@@ -76,7 +69,7 @@ test('on a performance link too, heartbeats pass a large secret, and the doctor 
   );
   await stop();
   a.links.heal();
-  await put(a.site, 'last', 'one');
+  await a.site.put('last', 'one');
   await eventually(
     () => b.site.call('GET', 'secret/data/last', undefined, admin),
     ({ status }) => status === 200,

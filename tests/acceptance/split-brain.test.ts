@@ -2,16 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
-import { runCli } from '../../tools/cluster/cli.ts';
+import { follow, type Site, startSite } from '../../tools/cluster/builder.ts';
+import { expectExit } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { Random } from '../chaos/random.ts';
 import { Relay } from '../chaos/relay.ts';
 import { Prometheus } from './nodes/prometheus.ts';
-import { follow, get, put, type Site, startSite } from './site.ts';
 
 test('on-call stops the former primary without the link, and none of its writes is lost', async (t) => {
-  const relays = [await Relay.open(new Random(1)), await Relay.open(new Random(2))];
-  t.after(() => Promise.all(relays.map((relay) => relay.close())));
+  const relays = [await Relay.of(t), await Relay.of(t, new Random(2))];
   const start = async (name: string, relay: Relay | undefined) => {
     const listenerConfig = 'telemetry { unauthenticated_metrics_access = true }';
     const site = await startSite(t, name, { advertisedCluster: relay?.address ?? '', listenerConfig });
@@ -19,7 +18,7 @@ test('on-call stops the former primary without the link, and none of its writes 
     return site;
   };
   const [a, b] = await Promise.all([start('a', relays[0]), start('b', relays[1])]);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.mountSecrets();
   await a.must('POST', 'sys/policy/on-call', { policy: ON_CALL_POLICY });
   const create = async (body: object) =>
     (await a.must('POST', 'auth/token/create-orphan', body)).auth.client_token;
@@ -27,17 +26,16 @@ test('on-call stops the former primary without the link, and none of its writes 
   const leaked = await create({ policies: ['default'] });
   await follow(a, b);
   const prometheus = await Prometheus.start(t, [a, b]);
-  const dr = async ({ node }: Site, words: string, status = 0) => {
-    const env = { ...node.clientEnv(onCall), XDG_CACHE_HOME: node.folder };
-    const done = await runCli(['operator', 'dr', ...words.split(' ')], { env, stdin: '' });
-    assert.equal(done.status, status, done.stderr);
+  const dr = async (site: Site, words: string, status = 0) => {
+    const options = { token: onCall, env: { XDG_CACHE_HOME: site.node.folder } };
+    const done = expectExit(await site.cli(['operator', 'dr', ...words.split(' ')], options), status);
     return (done.stdout + done.stderr).replace(/\s+/g, ' ');
   };
   assert.match(await dr(a, 'demote -yes', 2), /no other primary is found/);
 
   for (const relay of relays) relay.partition();
   await dr(b, 'failover -force -yes');
-  await put(a, 'late', 1);
+  await a.put('late', 1);
   await a.must('POST', 'auth/token/revoke', { token: leaked });
   await prometheus.pagesOnly('SplitBrain');
   await prometheus.fires('SplitBrain a');
@@ -55,7 +53,7 @@ test('on-call stops the former primary without the link, and none of its writes 
   assert.equal(misdirected.status, 400);
 
   assert.match(await dr(a, 'demote -cluster=a'), /Success! a no longer serves/);
-  assert.notEqual((await put(a, 'later', 2)).status, 200);
+  assert.notEqual((await a.put('later', 2)).status, 200);
   assert.match(await dr(a, 'demote -cluster=a'), /Nothing has changed/);
   assert.match(await dr(b, 'status -brief'), /operator dr follow -address=/);
 
@@ -67,6 +65,6 @@ test('on-call stops the former primary without the link, and none of its writes 
     /put-back \S+ -id=\S+ -all/.test(await dr(b, 'status -brief')),
   );
   await dr(b, 'put-back -all -yes');
-  assert.equal(await get(b, 'late'), 1);
+  assert.equal(await b.get('late'), 1);
   await prometheus.holds('vault_replication_dr_revived_credentials{instance="b"} == 0');
 });

@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { AnyJson } from '../../tools/cluster/api.ts';
+import { type AnyJson, callPlain } from '../../tools/cluster/api.ts';
 import { type Launch, until } from '../../tools/cluster/node.ts';
 import { withClockOf } from '../chaos/tool-launch.ts';
-import { call, drStatus, follows, operatorToken, Sample } from './stored/sample.ts';
+import { drStatus, follows, operatorToken, Sample } from './stored/sample.ts';
 
 const DR = 'sys/replication/dr';
 
@@ -58,7 +58,7 @@ test('a pair that 0.5.0 has exported stays out of service, and returns with its 
   await follows(a.address, b.address);
   await assert.rejects(a.read('secret/data/app'), /: 503 .*was exported/);
   await assert.rejects(a.write('auth/userpass/login/ann', { password: 's3cret' }), /: 503 .*was exported/);
-  await call(a.address, 'sys/export?force=true', a.held.token, 'DELETE');
+  await callPlain(a.address, 'sys/export?force=true', a.held.token, 'DELETE');
   await assertData(a);
   await follows(a.address, b.address);
 });
@@ -75,7 +75,7 @@ test('a token outlives its stored expiry by the renewal that a failover of 0.5.0
   await until('b has its write lease', () => b.read('sys/mounts').catch(() => undefined));
   assert.equal((await b.read('auth/token/lookup-self', tokens.renewable)).expire_time, expire_time);
   await assert.rejects(b.read('auth/token/lookup-self', tokens.fixed), /: 403 /);
-  const { auth } = await call(b.address, 'auth/token/renew-self', tokens.renewable, 'PUT');
+  const { auth } = await callPlain(b.address, 'auth/token/renew-self', tokens.renewable, 'PUT');
   assert.equal(auth.lease_duration, 3600);
   const { mode, delay, lossless_renewals } = settings;
   assert.partialDeepStrictEqual(await b.read(`${DR}/auto-failover`), { mode, delay, lossless_renewals });
@@ -95,12 +95,12 @@ async function open(sample: Sample, name: string, launch?: Launch): Promise<Serv
 
 async function unseal(sample: Sample, address: string): Promise<Server> {
   const held = sample.json('held');
-  for (const key of held.keys) await call(address, 'sys/unseal', '', 'PUT', { key });
+  for (const key of held.keys) await callPlain(address, 'sys/unseal', '', 'PUT', { key });
   return {
     address,
     held,
-    read: async (path, token = held.token) => (await call(address, path, token)).data,
-    write: (path, body = {}) => call(address, path, held.token, 'PUT', body),
+    read: async (path, token = held.token) => (await callPlain(address, path, token)).data,
+    write: (path, body = {}) => callPlain(address, path, held.token, 'PUT', body),
   };
 }
 
@@ -148,7 +148,10 @@ async function assertReports(primary: Server, secondary: Server): Promise<void> 
     assert.deepEqual(await read(`${DR}/drill/record/${drill.record.id}`, operator), drill);
     for (const { report_id } of all) {
       const signed = await read(`${DR}/drill/record/${report_id}`, operator);
-      assert.equal((await call(address, `${DR}/drill/verify`, operator, 'PUT', signed)).data.valid, true);
+      assert.equal(
+        (await callPlain(address, `${DR}/drill/verify`, operator, 'PUT', signed)).data.valid,
+        true,
+      );
     }
   }
 }
@@ -167,7 +170,7 @@ async function assertBackups({ address, held, read, write }: Server): Promise<vo
     const loaded = `sys/storage/raft/snapshot-load/${id}`;
     await until('the backup is loaded', async () => (await read(loaded)).status !== 'loading');
     assert.equal((await read(`secret/data/app?read_snapshot_id=${id}`)).data.value, backup.value);
-    await call(address, loaded, held.token, 'DELETE');
+    await callPlain(address, loaded, held.token, 'DELETE');
   }
 }
 
@@ -186,7 +189,7 @@ async function assertLostWritesReturn(primary: Server, former: Server): Promise<
   const operator = await operatorToken(primary.address, held.token);
   await follows(primary.address, former.address);
   await assert.rejects(
-    call(former.address, `${DR}/secondary/stranded/${set.id}`, operator, 'DELETE'),
+    callPlain(former.address, `${DR}/secondary/stranded/${set.id}`, operator, 'DELETE'),
     /: 400 .*transit\/keys\/lost/,
   );
   const { results } = (await write(`${DR}/put-back/${set.id}`, { all: true })).data;
@@ -206,26 +209,30 @@ async function opens(t: TestContext, format: number): Promise<void> {
   const keys = sample.json('keys');
   const [A, B] = await Promise.all([sample.start('a'), sample.start('b')]);
   for (const address of [A, B])
-    for (const key of keys.unseal_keys_b64.slice(1)) await call(address, 'sys/unseal', '', 'PUT', { key });
+    for (const key of keys.unseal_keys_b64.slice(1))
+      await callPlain(address, 'sys/unseal', '', 'PUT', { key });
   const root: string = keys.root_token;
-  const read = async (path: string, token = root) => (await call(A, path, token)).data;
+  const read = async (path: string, token = root) => (await callPlain(A, path, token)).data;
 
   const newest = await read('secret/data/app/db');
   assert.deepEqual([newest.data.password, newest.metadata.version], ['pässword-3', 3]);
   assert.equal((await read('secret/data/app/db?version=2')).data.password, 'pässword-2');
   assert.deepEqual((await read('secret/metadata/app/db')).custom_metadata, { owner: 'ops' });
-  assert.equal((await call(A, 'kv1/many', root, 'LIST')).data.keys.length, 200);
+  assert.equal((await callPlain(A, 'kv1/many', root, 'LIST')).data.keys.length, 200);
   assert.deepEqual((await read('kv1/many/77')).list, [1, 2.5, true, null, { a: 'ü' }]);
   assert.equal((await read('sys/mounts'))['moved/'].type, 'kv');
   assert.match((await read('sys/policies/acl/app')).policy, /secret\/data\/app/);
   assert.deepEqual((await read('identity/entity/name/ann2')).metadata, { team: 'x' });
   assert.equal((await read('auth/token/roles/deploy')).token_period, 86_400);
-  const { auth } = await call(A, 'auth/userpass/login/ann', '', 'PUT', { password: 's3cret' });
+  const { auth } = await callPlain(A, 'auth/userpass/login/ann', '', 'PUT', { password: 's3cret' });
   assert.equal((await read('secret/data/app/db', auth.client_token)).data.password, 'pässword-3');
-  assert.equal((await call(A, 'secret/data/after', root, 'PUT', { data: { upgrade: 1 } })).data.version, 1);
+  assert.equal(
+    (await callPlain(A, 'secret/data/after', root, 'PUT', { data: { upgrade: 1 } })).data.version,
+    1,
+  );
   if (format >= 2) {
     const engines = sample.json('engines');
-    const write = (path: string, body: unknown) => call(A, path, root, 'PUT', body);
+    const write = (path: string, body: unknown) => callPlain(A, path, root, 'PUT', body);
     for (const [path, before] of Object.entries(engines.reads))
       assert.partialDeepStrictEqual(await read(path), before, path);
     for (const [name, ciphertext] of engines.ciphertexts)
@@ -251,10 +258,10 @@ async function opens(t: TestContext, format: number): Promise<void> {
   await follows(A, B);
   assert.deepEqual((await drStatus(A)).known_secondaries, ['b']);
 
-  await call(A, 'sys/rotate/root', root, 'PUT');
+  await callPlain(A, 'sys/rotate/root', root, 'PUT');
   await follows(A, B);
-  await call(A, 'sys/seal', root, 'PUT');
-  for (const key of keys.unseal_keys_b64.slice(1)) await call(A, 'sys/unseal', '', 'PUT', { key });
+  await callPlain(A, 'sys/seal', root, 'PUT');
+  for (const key of keys.unseal_keys_b64.slice(1)) await callPlain(A, 'sys/unseal', '', 'PUT', { key });
   assert.equal((await read('sys/key-status')).root_key_generation, format >= 4 ? 3 : 2);
   assert.equal((await read('secret/data/app/db')).data.password, 'pässword-3');
 }

@@ -1,4 +1,5 @@
 /** Clients that never retry, and the operator who switches over under their load. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import * as http from 'node:http';
@@ -6,11 +7,10 @@ import * as https from 'node:https';
 import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import type { Cleanup, Site } from '../../tools/cluster/builder.ts';
+import { DR } from '../../tools/cluster/builder.ts';
 import { Load } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
-import type { Cleanup, Site } from './site.ts';
-
-export const DR = 'sys/replication/dr';
 
 export type Send = (method: string, path: string, body?: unknown) => Promise<AnyJson>;
 
@@ -88,7 +88,7 @@ export class FlawlessClients {
 /** Returns a function that runs a workflow on a site, with a batch token created beforehand. */
 export async function operatorOf(primary: Site) {
   const policy = `path "${DR}/secondary/*" { capabilities = ["update"] }`;
-  await primary.must('PUT', 'sys/policies/acl/dr', { policy });
+  await primary.putPolicy('dr', policy);
   const made = await primary.must('POST', 'auth/token/create-orphan', { type: 'batch', policies: ['dr'] });
   return async (site: Site, workflow: 'switchover' | 'failback'): Promise<void> => {
     let said = '';

@@ -1,10 +1,11 @@
 /** Clients that stay with one cluster while the two switch roles, without a load balancer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DR, startPair } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { PATH_DISABLED, put, startPair } from './site.ts';
-import { caBundleOf, clientOf, DR, FlawlessClients, operatorOf } from './switchover-load.ts';
+import { caBundleOf, clientOf, FlawlessClients, operatorOf } from './switchover-load.ts';
+import { PATH_DISABLED } from './warnings.ts';
 
 test('no request fails or runs twice while switchover and failback follow each other at once', async (t) => {
   const { a, b } = await startPair(t, { extraConfig: 'fence { stop_reads = true }' });
@@ -39,7 +40,7 @@ test('forwarding excludes operator requests, and ends except for connections tha
   await order(b, 'switchover');
   assert.equal((await a.call('POST', `${DR}/primary/demote`)).status, 400);
   assert.equal((await b.drStatus()).mode, 'primary');
-  await until('forwarding has ended', async () => (await put(a, 'x', 1)).text.includes(PATH_DISABLED));
+  await until('forwarding has ended', async () => (await a.put('x', 1)).text.includes(PATH_DISABLED));
   await idle('GET', 'sys/mounts');
   await assert.rejects(idle('GET', 'sys/mounts'), /400/, 'the forwarded answer has ended the connection');
 });

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { startSite } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { insist } from '../../tools/cluster/site.ts';
 import { ROOT } from '../../tools/layers.ts';
-import { startSite } from './site.ts';
 
 const RESTORE = 'holdfast operator raft snapshot restore before.snap';
 const SHELL = 'bash --norc -i';

@@ -1,8 +1,7 @@
 /** Applications that encrypt and sign keep using the same keys on the promoted cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, promote, startPair } from './site.ts';
+import { failOver, startPair } from '../../tools/cluster/builder.ts';
 
 const KEYS = [
   { name: 'plain', type: 'aes256-gcm96' },
@@ -32,15 +31,13 @@ test('what was encrypted and signed on the lost primary is read on the promoted 
       }
     }
   }
-  const before = (await a.must('GET', 'transit/keys/rsa')).data;
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b, await operationToken(b));
+  const before = await a.read('transit/keys/rsa');
+  await failOver(a, b);
 
   for (const { path, body, answer } of uses) {
     assert.deepEqual((await b.must('POST', `transit/${path}`, body)).data, answer, path);
   }
-  assert.deepEqual((await b.must('GET', 'transit/keys/rsa')).data, before);
+  assert.deepEqual(await b.read('transit/keys/rsa'), before);
   const equal = { plaintext: input, context };
   const again = (await b.must('POST', 'transit/encrypt/equal', equal)).data.ciphertext;
   assert.ok(uses.some(({ body }) => 'ciphertext' in body && body.ciphertext === again));

@@ -8,11 +8,11 @@ import { dirname } from 'node:path';
 import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
+import { activate, follow, type Site, startPair, startSite } from '../../tools/cluster/builder.ts';
 import { runCli } from '../../tools/cluster/cli.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { listenLocally } from '../../tools/cluster/ports.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { activate, activationToken, follow, put, type Site, startPair, startSite } from './site.ts';
 
 /** Resolves with what ended the attempt: an error, the end, or bytes. */
 function knock(site: Site, options: ConnectionOptions): Promise<'closed' | 'spoken'> {
@@ -51,11 +51,11 @@ test('a revoked secondary is cut at once, and the others are not', async (t) => 
   });
   const status = await a.drStatus();
   assert.deepEqual(status.known_secondaries, ['third']);
-  await put(a, 'x', 1);
+  await a.put('x', 1);
   await settled(a, c);
   assert.notEqual((await b.drStatus()).merkle_root, (await a.drStatus()).merkle_root);
   await b.restart();
-  await put(a, 'y', 1);
+  await a.put('y', 1);
   await settled(a, c);
   assert.notEqual((await b.drStatus()).connection_state, 'ready');
   assert.equal((await a.call('POST', 'sys/replication/dr/primary/revoke-secondary', {})).status, 400);
@@ -65,10 +65,7 @@ test('outsiders cannot use the cluster port, and a certificate is valid for one 
   const { a } = await startPair(t);
   assert.equal(await knock(a, {}), 'closed');
   const foreign = await startSite(t, 'foreign');
-  await foreign.must('POST', 'sys/replication/dr/primary/enable', {});
-  const token = (
-    await foreign.must('POST', 'sys/replication/dr/primary/secondary-token', { id: 'secondary' })
-  ).wrap_info.token;
+  const token = await foreign.activationToken('secondary');
   const payload = (await foreign.must('PUT', 'sys/wrapping/unwrap', { token }, { token: '' })).data;
   const pem = (label: string, der: Buffer) =>
     `-----BEGIN ${label}-----\n${der.toString('base64')}\n-----END ${label}-----\n`;
@@ -92,7 +89,7 @@ test('outsiders cannot use the cluster port, and a certificate is valid for one 
 
 test('an activation token that was used cannot bring in a second cluster', async (t) => {
   const [a, b, c] = await Promise.all([startSite(t, 'a'), startSite(t, 'b'), startSite(t, 'c')]);
-  const token = await activationToken(a, 'one');
+  const token = await a.activationToken('one');
   await activate(a, b, token);
   const again = await c.call('POST', 'sys/replication/dr/secondary/enable', {
     token,
@@ -130,7 +127,7 @@ test('CAs that the machine trusts need no ca_file, and no VAULT_CACERT', async (
   const b = await startSite(t, 'b', { launch: { env: trusting } });
   const stranger = await startSite(t, 'stranger');
   const enable = async (site: Site, id: string) =>
-    site.call('POST', 'sys/replication/dr/secondary/enable', { token: await activationToken(a, id) });
+    site.call('POST', 'sys/replication/dr/secondary/enable', { token: await a.activationToken(id) });
   assert.match((await enable(stranger, 'stranger')).text, /the certificate of the primary is not trusted/);
   assert.equal((await enable(b, 'b')).status, 200);
   await settled(a, b);

@@ -1,8 +1,9 @@
 /** Tokens and one-time passwords that Vault generated, read by the real program. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { startSite } from '../../tools/cluster/builder.ts';
 import { runCli } from '../../tools/cluster/cli.ts';
-import { decodeModern, startSite } from './site.ts';
+import { decodeModern } from '../../tools/cluster/site.ts';
 
 const SEED_JWT =
   'eyJhbGciOiJFUzUxMiIsInR5cCI6IkpXVCJ9.eyJhZGRyIjoiaHR0cDovLzEzLjU3LjIwLjQxOjgyMDAiLCJleHAiOjE1MjkzMzkzMzEsImlhdCI6MTUyOTMzNzUzMSwianRpIjoiZDZmMmMzZTItMTZjNS1mNTU0LWYxMzAtNzMzZDE0OWNiNTIzIiwidHlwZSI6IndyYXBwaW5nIn0.MIGIAkIArsC3s1x7GYnEbaYwAbYUj-Wgp4B3Q3kVXL0BbaKvsECySV4Pwtm--i24OSQfI9zAlsG8ZypOWJdngRa59wlhWdQCQgG22-I-aNWPehjsqmwwEADU-u37LUrR6O0MsUCqtfWYwIM9o7PFP1wMZ4JwDGftQXUH6hIrkXZDxnnGsSCJ1Vl75w';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { keptAlive } from '../../tools/cluster/api.ts';
+import type { Site } from '../../tools/cluster/builder.ts';
 import { Load } from '../../tools/cluster/load.ts';
-import type { Site } from './site.ts';
 
 type Writers = {
   /** The clients are spread over these nodes. */

@@ -4,10 +4,10 @@
  */
 
 import type { Answer, AnyJson } from '../../tools/cluster/api.ts';
+import type { Site } from '../../tools/cluster/builder.ts';
 import { inParallel } from '../../tools/cluster/load.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken, promote, type Site } from '../acceptance/site.ts';
 import type { Event, History } from './history.ts';
 import type { Tally } from './tally.ts';
 import { type Wire, wireTo } from './wire.ts';
@@ -137,7 +137,7 @@ export async function checkBoth(
   await checkNothingLost(world, primary, history);
   await checkEqual(world, primary, standby);
   await primary.node.stop('SIGKILL');
-  await promote(standby);
+  await standby.promote();
   await checkNothingLost(world, standby, history);
 }
 
@@ -157,9 +157,8 @@ export type StrandedReport = {
 export async function strandedSetsOf(site: Site, last?: number): Promise<readonly StrandedReport[]> {
   const secondary = (await site.drStatus()).mode === 'secondary';
   const base = secondary ? 'sys/replication/dr/secondary/stranded' : 'sys/replication/dr/stranded';
-  const token = secondary ? await operationToken(site) : site.rootToken;
-  const ask = async (path: string): Promise<AnyJson> =>
-    (await site.must('GET', path, undefined, { token })).data;
+  const token = secondary ? await site.operationToken() : site.rootToken;
+  const ask = (path: string): Promise<AnyJson> => site.read(path, token);
   const reports: StrandedReport[] = [];
   for (const set of (await ask(base)).sets) {
     if (last !== undefined && set.last_index !== last) continue;

@@ -1,8 +1,8 @@
 /** The operator's steps in a failover, and the states to wait for between them. */
 
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import type { Site } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
-import type { Site } from '../acceptance/site.ts';
 import { Broken } from './check.ts';
 
 /** A site with its name. */

@@ -1,6 +1,7 @@
 /** The clients of fault scenarios. They write secrets, create and revoke tokens, and record each request in a history. */
+
+import type { Cleanup, Site } from '../../tools/cluster/builder.ts';
 import { Load } from '../../tools/cluster/load.ts';
-import type { Cleanup, Site } from '../acceptance/site.ts';
 import type { Event, History } from './history.ts';
 import { Random } from './random.ts';
 import { Wire } from './wire.ts';

@@ -2,8 +2,10 @@
  * Virtual hosts: network namespaces around a bridge that is itself in a namespace, so that nothing is visible from the machine.
  * Faults are packet filters (nft) and shapers (tc) inside them.
  */
+
+import type { Cleanup } from '../../tools/cluster/builder.ts';
+import type { Launch } from '../../tools/cluster/node.ts';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
-import type { Cleanup } from '../acceptance/site.ts';
 
 /** Used only inside the namespaces created here. */
 const NETWORK = '10.213.77';
@@ -72,6 +74,11 @@ export class Lan {
   /** Program and arguments that run another program on host `name`. */
   enter(name: string): readonly string[] {
     return ['ip', 'netns', 'exec', `${this.prefix}${this.#host(name).name}`];
+  }
+
+  /** The options of a node that runs on host `name`. */
+  nodeOn(name: string): { readonly host: string; readonly launch: Launch } {
+    return { host: this.address(name), launch: { prefix: this.enter(name) } };
   }
 
   /** What `from` sends to `to` is dropped on arrival. */

@@ -4,7 +4,8 @@
  * change while connections are open.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import type { Random } from './random.ts';
+import type { Cleanup } from '../../tools/cluster/workspace.ts';
+import { Random } from './random.ts';
 
 /** What happens to the bytes of one direction. */
 export type Faults = {
@@ -186,6 +187,13 @@ export class Relay {
     const address = relay.#server.address();
     if (address === null || typeof address === 'string') throw new Error('no port was given');
     relay.#port = address.port;
+    return relay;
+  }
+
+  /** Opens one that is closed when `owner` ends. */
+  static async of(owner: Cleanup, random = new Random(1)): Promise<Relay> {
+    const relay = await Relay.open(random);
+    owner.after(() => relay.close());
     return relay;
   }
 

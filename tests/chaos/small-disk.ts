@@ -2,8 +2,8 @@
 import { appendFileSync, mkdtempSync, rmSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Cleanup, Site } from '../../tools/cluster/builder.ts';
 import { must, needPrograms, needRoot } from '../../tools/need.ts';
-import type { Cleanup, Site } from '../acceptance/site.ts';
 
 const MARGIN_BYTES = 2 * 1024 * 1024;
 

@@ -1,7 +1,7 @@
+import { type Cleanup, createSite, follow, type Site, startSite } from '../../tools/cluster/builder.ts';
 import { Load } from '../../tools/cluster/load.ts';
-import { ClusterNode, type NodeOptions } from '../../tools/cluster/node.ts';
+import type { NodeOptions } from '../../tools/cluster/node.ts';
 import { scratchFolder } from '../../tools/scratch-folder.ts';
-import { type Cleanup, follow, Site, startSite } from '../acceptance/site.ts';
 import { History } from './history.ts';
 import { Random } from './random.ts';
 import { Relay } from './relay.ts';
@@ -99,10 +99,8 @@ export class World implements Cleanup {
     return scratchFolder(this, `holdfast-chaos-${name}-`);
   }
 
-  async relay(): Promise<Relay> {
-    const relay = await Relay.open(this.random);
-    this.after(() => relay.close());
-    return relay;
+  relay(): Promise<Relay> {
+    return Relay.of(this, this.random);
   }
 
   /** Returns a started, initialised and unsealed site. */
@@ -125,7 +123,7 @@ export class World implements Cleanup {
     options: Partial<NodeOptions> = {},
   ): Promise<{ readonly a: RelayedSite; readonly b: RelayedSite }> {
     const [a, b] = await Promise.all([this.addSite('a', options), this.addSite('b', options)]);
-    await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+    await a.site.mountSecrets();
     await follow(a.site, b.site);
     return { a, b };
   }
@@ -136,17 +134,11 @@ export class World implements Cleanup {
     options: Partial<NodeOptions> = {},
   ): Promise<RelayedSite> {
     const [clients, links] = [await this.relay(), await this.relay()];
-    const node = await ClusterNode.create({
-      name: `${like.name}-twin`,
-      folder: this.folder('twin'),
-      advertisedApi: clients.address,
-      advertisedCluster: links.address,
-      ...this.settings,
-      ...options,
-    });
-    this.after(() => node.retire());
-    clients.forwardTo(node.apiPort);
-    links.forwardTo(node.clusterPort);
-    return { name: node.name, site: new Site(node).useKeysOf(like.site), clients, links };
+    const name = `${like.name}-twin`;
+    const advertised = { advertisedApi: clients.address, advertisedCluster: links.address };
+    const site = await createSite(this, name, { ...advertised, ...this.settings, ...options });
+    clients.forwardTo(site.node.apiPort);
+    links.forwardTo(site.node.clusterPort);
+    return { name: site.node.name, site: site.useKeysOf(like.site), clients, links };
   }
 }

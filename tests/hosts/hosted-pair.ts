@@ -1,9 +1,12 @@
 /** A generated deployment under systemd, with an application that keeps writing and a Prometheus that watches it. */
+
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { LAYOUT } from '../../server/src/deploy/layout.ts';
 import { type AnyJson, successOf } from '../../tools/cluster/api.ts';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
+import { DR } from '../../tools/cluster/builder.ts';
 import type { Cluster } from '../../tools/cluster/cluster.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import {
@@ -16,10 +19,8 @@ import { type Deployment, isServed, startProduction } from '../../tools/cluster/
 import { settled } from '../../tools/cluster/settled.ts';
 import type { Site } from '../../tools/cluster/site.ts';
 import { Prometheus } from '../acceptance/nodes/prometheus.ts';
-import type { Cleanup } from '../acceptance/site.ts';
 import { Writers } from '../production/writers.ts';
 
-export const DR = 'sys/replication/dr';
 /** Every certificate has these, so that HAProxy can be given names for the hosts. */
 export const NAMES: readonly string[] = [1, 2, 3, 4, 5, 6].map((number) => `node-${number}.test`);
 

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LAYOUT } from '../../server/src/deploy/layout.ts';
+import { DR } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import type { Site } from '../../tools/cluster/site.ts';
-import { DR, type HostedPair } from './hosted-pair.ts';
+import type { HostedPair } from './hosted-pair.ts';
 
 async function rebuild(
   pair: HostedPair,

@@ -1,8 +1,9 @@
 /** The settings of automatic failover in a run, and what must hold for it after every step. */
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import { DR } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
-import { type Deployment, DR } from './deployment.ts';
+import type { Deployment } from './deployment.ts';
 import type { Situation } from './step.ts';
 
 export const AUTO_FAILOVER = `${DR}/auto-failover`;

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import { DR, PERFORMANCE } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import type { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
 import type { Deployment as Production } from '../../tools/cluster/production.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { operationToken } from '../acceptance/site.ts';
 import type { Random } from '../chaos/random.ts';
 import type { World } from '../chaos/world.ts';
 import type { Clients } from './clients.ts';
@@ -15,9 +15,6 @@ import { ABSENT, type Checkpoint, type Holding } from './model.ts';
 import type { Server } from './server.ts';
 import type { Shape } from './shapes.ts';
 import type { ThirdSite } from './third-site.ts';
-
-export const DR = 'sys/replication/dr';
-export const PERFORMANCE = 'sys/replication/performance';
 
 /** A snapshot or backup file, and what a restore of it brings back. */
 export type Saved = {
@@ -110,7 +107,7 @@ export class Deployment {
   /** Runs a failover command on the other cluster, authorized by the on-call token or by its key shares. */
   async workflow(name: 'switchover' | 'failover' | 'follow', body: object = {}): Promise<void> {
     const server = await this.other.active();
-    const token = this.production?.onCallToken ?? (await operationToken(server));
+    const token = this.production?.onCallToken ?? (await server.operationToken());
     // The same request continues a command that is waiting or was interrupted.
     await eventually(
       async () => {
@@ -180,7 +177,7 @@ export class Deployment {
   async verifyPerformance(holdings: readonly Holding[]): Promise<void> {
     if (this.performance === undefined) return;
     const server = await this.performance.active();
-    assert.equal((await server.must('GET', 'own/secret')).data.value, 'own');
+    assert.equal((await server.read('own/secret')).value, 'own');
     const hidden = holdings.filter(
       (one) => one.kind === 'secret' && ['local', ...this.withheld].includes(one.mount),
     );

@@ -1,9 +1,10 @@
 /** The end of every run: after a full restart, each node of the primary and of the promoted secondary serves all that clients hold. */
 import assert from 'node:assert/strict';
+import { DR } from '../../tools/cluster/builder.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { withCloudUser } from './cloud-check.ts';
 import type { Cluster } from './cluster.ts';
-import { type Deployment, DR } from './deployment.ts';
+import type { Deployment } from './deployment.ts';
 import type { Server } from './server.ts';
 import type { Step } from './step.ts';
 import { follow } from './steps/follow.ts';

@@ -1,10 +1,11 @@
 /** A paths filter that a failover loses, with or without the performance secondary having applied it. */
 
 import assert from 'node:assert/strict';
+import { PERFORMANCE } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import type { Cluster } from './cluster.ts';
-import { type Deployment, PERFORMANCE } from './deployment.ts';
+import type { Deployment } from './deployment.ts';
 
 const FILTER = `${PERFORMANCE}/primary/paths-filter/us`;
 const MOUNT = 'regional';

@@ -1,11 +1,11 @@
 /** A run whose clients start on a genuine Vault or OpenBao. The primary takes its data, its key shares and its root token. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { DR } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { promote } from '../acceptance/site.ts';
 import { saveSnapshot, startSource } from '../proof/convert/source.ts';
-import { type Deployment, DR } from './deployment.ts';
+import type { Deployment } from './deployment.ts';
 import { Server } from './server.ts';
 import type { Migration } from './shapes.ts';
 
@@ -61,9 +61,9 @@ async function restore({ primary, world }: Deployment, source: Server): Promise<
 async function promoteStandby(deployment: Deployment, source: Server): Promise<void> {
   const { primary } = deployment;
   const policy = 'path "sys/*" { capabilities = ["read", "update", "sudo"] }';
-  await source.must('PUT', 'sys/policies/acl/operator', { policy });
+  await source.putPolicy('operator', policy);
   const batch = { type: 'batch', policies: ['operator'], no_parent: true };
-  primary.drToken = (await source.must('POST', 'auth/token/create', batch)).auth.client_token;
+  primary.drToken = await source.createToken(batch);
   const door = await primary.active();
   await door.must('POST', `${DR}/source/enable`, {
     addresses: source.node.address,
@@ -79,7 +79,7 @@ async function promoteStandby(deployment: Deployment, source: Server): Promise<v
   await work(deployment, source);
   await caughtUp(door);
   await source.stop('SIGKILL');
-  await promote(await primary.active(), primary.drToken);
+  await (await primary.active()).promote(primary.drToken);
   primary.drToken = undefined;
 }
 

@@ -3,9 +3,10 @@
  * quota, their external groups, and the rights that a group of a sibling gives them in the mode `any`.
  */
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, sign } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import type { Answer } from '../../tools/cluster/api.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
+import { signJwt } from '../../tools/cluster/jwt.ts';
 import type { Deployment } from './deployment.ts';
 import type { Server } from './server.ts';
 
@@ -74,7 +75,7 @@ async function setUpExternalGroup(server: Server): Promise<void> {
     bound_audiences: 'app',
     groups_claim: 'groups',
   });
-  const { accessor } = (await server.must('GET', 'branch/sys/auth/jwt')).data;
+  const { accessor } = await server.read('branch/sys/auth/jwt');
   const { id } = (await post('branch/identity/group', { type: 'external', policies: 'staff' })).data;
   await post('branch/identity/group-alias', { name: 'staff', mount_accessor: accessor, canonical_id: id });
   // On a busy machine the alias may arrive after the response.
@@ -94,10 +95,7 @@ async function groupPolicies(
   groups: readonly string[],
 ): Promise<readonly string[]> {
   const iat = Math.floor(Date.now() / 1000);
-  const signed = [{ alg: 'EdDSA' }, { sub, groups, aud: 'app', iat, exp: iat + 600 }]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-    .join('.');
-  const jwt = `${signed}.${sign(null, Buffer.from(signed), ISSUER.privateKey).toString('base64url')}`;
+  const jwt = signJwt({ alg: 'EdDSA' }, { sub, groups, aud: 'app', iat, exp: iat + 600 }, ISSUER.privateKey);
   const { auth } = await server.must('POST', `${JWT}/login`, { role: 'app', jwt }, { token: '' });
   return auth.identity_policies ?? [];
 }

@@ -1,7 +1,8 @@
 /** Local mounts of the performance secondary in namespaces that a restore or a failover may lose, and `put-back` may bring back. */
 import assert from 'node:assert/strict';
+import { PERFORMANCE } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
-import { type Deployment, PERFORMANCE } from './deployment.ts';
+import type { Deployment } from './deployment.ts';
 
 /** Each one serves while the primary has its namespace, and is listed as retained otherwise. Adds one for the next step. */
 export async function checkRetained({

@@ -16,7 +16,7 @@ export async function replaceRootKey(
   const { primary } = deployment;
   const away = await chooseAbsence(deployment, random);
   const server = random.pick(primary.servers.filter((one) => !away?.servers.includes(one)));
-  const rootKeyId = async () => (await server.must('GET', 'sys/key-status')).data.root_key_id;
+  const rootKeyId = async () => (await server.read('sys/key-status')).root_key_id;
   const before = await rootKeyId();
   await away?.cluster.stop(random.chance(0.5) ? 'SIGKILL' : undefined, away.servers);
   await replace(server);

@@ -73,13 +73,6 @@ export class Server extends Site {
     return successOf(`${this.node.name}: ${method} ${path}`, await this.insist(method, path, body, options));
   }
 
-  /** Runs a command that must succeed. */
-  async command(...words: readonly string[]): Promise<string> {
-    const { status, stdout, stderr } = await this.cli(words);
-    assert.ok(status === 0, `${this.node.name}: ${words.join(' ')}: ${stdout}${stderr}`);
-    return stdout;
-  }
-
   /** Writes the configuration of the next start. */
   configure(stanzas: string, raftSetting: string): void {
     writeFileSync(

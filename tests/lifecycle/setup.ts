@@ -2,16 +2,16 @@
 
 import { isAbsolute, join } from 'node:path';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
-import { PostgresqlServer } from '../../server/src/storage/testing/postgresql-server.ts';
+import { joinPerformanceSet, staticSeal } from '../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../tools/cluster/certificates.ts';
 import { ClusterNode, type NodeOptions } from '../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
+import { startDatabase } from '../../tools/cluster/postgresql.ts';
 import { install } from '../../tools/cluster/production/install.ts';
 import { Deployment as Production } from '../../tools/cluster/production.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { needEtcd, needPlugin } from '../../tools/need.ts';
-import { joinPerformanceSet, staticSeal } from '../acceptance/site.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import type { World } from '../chaos/world.ts';
 import { LAST_RELEASE } from '../release/corrections.ts';
@@ -135,11 +135,11 @@ export async function setUp(deployment: Deployment): Promise<void> {
 async function replicate(deployment: Deployment): Promise<void> {
   const { primary, other, performance } = deployment;
   const server = await primary.active();
-  await server.must('PUT', 'sys/policies/acl/admin', { policy: ADMIN });
+  await server.putPolicy('admin', ADMIN);
   if (performance !== undefined) {
     const login = { password: 'life-cycle' };
     await server.must('POST', 'sys/auth/userpass', { type: 'userpass' });
-    await server.must('PUT', 'sys/policies/acl/subscriber', { policy: SUBSCRIBER_POLICY });
+    await server.putPolicy('subscriber', SUBSCRIBER_POLICY);
     await server.must('POST', 'auth/userpass/users/admin', { ...login, policies: 'admin,subscriber' });
     const door = await performance.active();
     await joinPerformanceSet(server, door);
@@ -150,7 +150,7 @@ async function replicate(deployment: Deployment): Promise<void> {
     await door.must('POST', 'own/secret', { value: 'own' });
   }
   const batch = { type: 'batch', policies: ['admin'], no_parent: true, ttl: '100h' };
-  deployment.batchToken = (await server.must('POST', 'auth/token/create', batch)).auth.client_token;
+  deployment.batchToken = await server.createToken(batch);
   const door = await other.active();
   await followOverFlakyLink(server, door, other.name);
   other.use(primary.keys, primary.token);
@@ -164,8 +164,7 @@ async function startStorage(
 ): Promise<NonNullable<NodeOptions['storage']>> {
   if (type === 'raft') return type;
   if (type === 'postgresql') {
-    const database = await PostgresqlServer.start();
-    world.after(() => database[Symbol.asyncDispose]());
+    const database = await startDatabase(world);
     return { postgresql: database.url() };
   }
   const address = `http://127.0.0.1:${await freePort()}`;

@@ -2,8 +2,9 @@
  * Requests whose evaluation costs far more than their size, each with the setup that a tenant's administrator needs for it. Most
  * multiply two lists that the limits admit one by one.
  */
-import { generateKeyPairSync, sign } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { isObject } from '@holdfast/api/values';
+import { signJwt } from '../../tools/cluster/jwt.ts';
 
 /** Sends a request as the administrator of a new namespace. Resolves with the parsed body, and rejects for a status from 400. */
 type Call = (method: string, path: string, body?: unknown) => Promise<unknown>;
@@ -87,10 +88,7 @@ async function jwtLogin(call: Call, role: object, claims: object): Promise<Expen
     jwt_supported_algs: 'EdDSA',
   });
   await call('POST', 'auth/jwt/role/r', { role_type: 'jwt', user_claim: 'sub', ...role });
-  const message = [{ alg: 'EdDSA' }, { sub: 'ann', iat: 1, exp: 2 ** 32, ...claims }]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-    .join('.');
-  const jwt = `${message}.${sign(null, Buffer.from(message), privateKey).toString('base64url')}`;
+  const jwt = signJwt({ alg: 'EdDSA' }, { sub: 'ann', iat: 1, exp: 2 ** 32, ...claims }, privateKey);
   return post('auth/jwt/login', { role: 'r', jwt }, '');
 }
 

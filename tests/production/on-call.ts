@@ -1,15 +1,14 @@
 /** The operator on call for a production deployment, who has the CLI and the on-call token, and can call the key holders. */
 import assert from 'node:assert/strict';
 import { type RunbookSection, runbookPath } from '@holdfast/api/manual';
-import type { AnyJson } from '../../tools/cluster/api.ts';
-import { UnavailableError } from '../../tools/cluster/api.ts';
+import { type AnyJson, UnavailableError } from '../../tools/cluster/api.ts';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
 import { Cluster } from '../../tools/cluster/cluster.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import { type CommandOptions, type Deployment, startProduction } from '../../tools/cluster/production.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { insist, type Site } from '../../tools/cluster/site.ts';
-import type { Cleanup } from '../acceptance/site.ts';
 import { isOutage, untilOutput } from './waiting.ts';
 import { Writers } from './writers.ts';
 

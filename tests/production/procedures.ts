@@ -1,5 +1,5 @@
 /** The procedures, in the order in which they run. Each starts with a protected pair, and leaves one. */
-import type { Cleanup } from '../acceptance/site.ts';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import type { OnCall } from './on-call.ts';
 import {
   backupsAreFailing,

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { LAYOUT } from '../../server/src/deploy/layout.ts';
 import { IS_PROOF } from '../../tools/campaign.ts';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import { insist } from '../../tools/cluster/site.ts';
 import { familyOf, procFile } from '../../tools/processes.ts';
 import { INCIDENTS, RARE_PROCEDURES } from '../../tools/runbook.ts';
 import { Prometheus } from '../acceptance/nodes/prometheus.ts';
-import type { Cleanup } from '../acceptance/site.ts';
 import { OnCall } from './on-call.ts';
 import { PROCEDURES, type Procedure } from './procedures.ts';
 

@@ -4,10 +4,10 @@ import type { AwsKeys, AwsParameters, AwsService } from '@holdfast/core/base/aws
 import { createScope } from '@holdfast/core/base/scope';
 import { callAws } from '@holdfast/server/outside/aws/call';
 import type { AnyJson } from '../../tools/cluster/api.ts';
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import { Daemon } from '../../tools/cluster/daemon.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { needMoto } from '../../tools/need.ts';
-import type { Cleanup } from '../acceptance/site.ts';
 
 export type Moto = {
   readonly endpoint: string;

@@ -1,7 +1,7 @@
 /** The directory, database and AWS account that `every-write.ts` expects, as servers on loopback. */
 
+import type { Cleanup } from '../../tools/cluster/builder.ts';
 import { startIam } from '../acceptance/iam.ts';
-import type { Cleanup } from '../acceptance/site.ts';
 import { DATABASES } from '../proof/databases/servers.ts';
 import { ROLE, startOpenLdap } from '../proof/ldap/servers.ts';
 

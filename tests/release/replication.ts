@@ -1,9 +1,9 @@
 /** A DR pair (a and b) and a performance secondary (c), through set-up, outages and a failover. It follows `compareCommands`. */
 
 import { readFileSync } from 'node:fs';
+import { DR, follow, PERFORMANCE } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
-import { follow } from '../acceptance/site.ts';
 import { Client } from './client.ts';
 import type { Comparison } from './comparison.ts';
 import { observeResponse } from './observation.ts';
@@ -11,8 +11,6 @@ import type { Program } from './program.ts';
 import { linesOf } from './requests.ts';
 import type { Side, SiteName } from './side.ts';
 
-const DR = 'sys/replication/dr';
-const PERFORMANCE = 'sys/replication/performance';
 const FILTER = { mode: 'deny', paths: ['plain/'] };
 const DR_VIEWS = [
   'status',
@@ -74,12 +72,7 @@ export async function compareReplication(comparison: Comparison<Side>, release: 
   await c.post(`${PERFORMANCE}/secondary/enable`, enable.body);
   await comparison.onBoth(({ sites }) =>
     until('the performance secondary serves', async () => {
-      const { json } = await sites.c.call(
-        'POST',
-        'auth/userpass/login/ann',
-        { password: 'secret' },
-        { token: '' },
-      );
+      const { json } = await sites.c.tryLogin('auth/userpass/login/ann', { password: 'secret' });
       sites.c.rootToken = json.auth?.client_token ?? '';
       return sites.c.rootToken !== '';
     }),

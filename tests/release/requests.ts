@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import type { Endpoint, OperationName } from '@holdfast/api';
 import { certify, revocationList } from '../../core/src/base/x509/testing/authority.ts';
-import { follow, promote } from '../acceptance/site.ts';
+import { follow } from '../../tools/cluster/builder.ts';
 import { PASSWORD } from '../proof/ldap/servers.ts';
 import { Client } from './client.ts';
 import type { Comparison } from './comparison.ts';
@@ -103,7 +103,7 @@ export async function compareRequests(comparison: Comparison<Side>, release: Pro
   await comparison.onBoth(async ({ sites: { d, e } }) => {
     await follow(d, e);
     await d.stop();
-    await promote(e);
+    await e.promote();
   });
   await again(new Client(comparison, 'e', 'after a failover'), release);
   await comparison.onBoth(({ sites }) => sites.e.stop());

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import type { Request } from '../../core/src/requests/system/replication/testing/every-write.ts';
 import type { AnyJson } from '../../tools/cluster/api.ts';
-import { type Cleanup, type Site, startSite } from '../acceptance/site.ts';
+import { type Cleanup, type Site, startSite } from '../../tools/cluster/builder.ts';
 import { type Observation, observeCommand, observeResponse } from './observation.ts';
 import { type Services, startServices } from './outside.ts';
 import type { Program } from './program.ts';

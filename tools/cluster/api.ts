@@ -1,4 +1,4 @@
-/** A plain HTTPS client of the API, independent of our own CLI. */
+/** A plain client of the API, independent of our own CLI. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -103,6 +103,30 @@ export function callApi(options: ApiOptions, method: string, path: string, body?
     sent.once('error', reject);
     sent.end(payload);
   });
+}
+
+/** Calls a listener without TLS. Returns the body, and rejects unless the status is 2xx. */
+export async function callPlain(
+  address: string,
+  path: string,
+  token = '',
+  method = 'GET',
+  body?: unknown,
+): Promise<AnyJson> {
+  const answer = await fetch(`${address}/v1/${path}`, {
+    method,
+    headers: { 'content-type': 'application/json', ...(token !== '' && { 'x-vault-token': token }) },
+    ...(body !== undefined && { body: JSON.stringify(body) }),
+  });
+  const text = await answer.text();
+  assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${text}`);
+  return text === '' ? {} : JSON.parse(text);
+}
+
+/** The entries of an audit log or an export. Throws if a line is no JSON. */
+export function jsonLines(text: string): readonly AnyJson[] {
+  const lines = text.trim().split('\n');
+  return lines.map((line) => JSON.parse(line));
 }
 
 function parse(text: string): unknown {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { messageOf } from '@holdfast/api/values';
 import type { AnyJson } from './api.ts';
 import { eventually } from './eventually.ts';
-import { until } from './node.ts';
+import { activeOf, until } from './node.ts';
 import { joinRequest } from './raft.ts';
 import { settled } from './settled.ts';
 import { insist, type Site } from './site.ts';
@@ -150,6 +150,11 @@ export class Cluster<S extends Site = Site> {
       (views) => activeIn(views) !== undefined,
     );
     return activeIn(views) ?? assert.fail(`${this.name} has no active node`);
+  }
+
+  /** Waits until one member serves clients. Others may be down, and a DR secondary has no such member. */
+  serving(): Promise<S> {
+    return activeOf(this.servers);
   }
 
   async stepDown(): Promise<void> {

@@ -81,6 +81,18 @@ export async function until<T>(
   }
 }
 
+/** Waits until `find` returns nothing. A timeout names what it returned last. */
+export async function untilNone(what: string, find: () => Promise<readonly unknown[]>): Promise<void> {
+  let left: readonly unknown[] = [];
+  await until(
+    () => `${what}: ${left.join('; ')}`,
+    async () => {
+      left = await find();
+      return left.length === 0;
+    },
+  );
+}
+
 /** The status of `sys/health`; undefined when the node does not answer at once. */
 export async function healthOf(node: ClusterNode): Promise<number | undefined> {
   if (!node.running) return undefined;
@@ -189,6 +201,11 @@ ${options.extraConfig ?? ''}
 
   async log(): Promise<string> {
     return existsSync(this.logFile) ? readFileSync(this.logFile, 'utf8') : '';
+  }
+
+  /** Edits the configuration file, for the next start or reload. */
+  reconfigure(old: string | RegExp, text: string): void {
+    writeFileSync(this.configFile, readFileSync(this.configFile, 'utf8').replace(old, text));
   }
 
   /** Environment with which a Vault client reaches this node. */

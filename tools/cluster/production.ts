@@ -20,9 +20,9 @@ import { freePort } from './ports.ts';
 import { environmentOf, giveToUser, type Hosts, NAMESPACES } from './production/host.ts';
 import { install } from './production/install.ts';
 import { Site } from './site.ts';
+import type { Cleanup } from './workspace.ts';
 
 type End = () => Promise<void>;
-type Cleanup = { after(end: End): void };
 type Ports = Readonly<Record<'api' | 'cluster' | 'metrics' | 'balancer' | 'witness', number>>;
 
 export type ProductionOptions = {

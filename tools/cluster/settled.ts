@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { messageOf } from '@holdfast/api/values';
 import { type Answer, type AnyJson, isUnavailable } from './api.ts';
-import { until } from './node.ts';
+import { untilNone } from './node.ts';
 import type { Site } from './site.ts';
 
 /** A `Cluster`. */
@@ -41,14 +41,7 @@ class Unsettled extends Error {}
  */
 export async function settled(primary: Part, ...secondaries: readonly Part[]): Promise<void> {
   const targets: Targets = new Map();
-  let reasons: readonly string[] = [];
-  await until(
-    () => `the deployment has not settled: ${reasons.join('; ')}`,
-    async () => {
-      reasons = await examine([primary, ...secondaries], targets);
-      return reasons.length === 0;
-    },
-  );
+  await untilNone('the deployment has not settled', () => examine([primary, ...secondaries], targets));
 }
 
 /** What `settled` would wait for now. */

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { follow, get, operationToken, put, type Site } from '../../tests/acceptance/site.ts';
+import { follow, type Site } from '../../tools/cluster/builder.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { assertAbsent } from './absence.ts';
@@ -41,13 +41,12 @@ export async function disaster(look: Look): Promise<void> {
 
 /** Lisbon misses one write more than Dublin. Gives a token whose revocation both miss. */
 async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): Promise<string> {
-  await frankfurt.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await frankfurt.mountSecrets();
   await pair.follow();
   await follow(frankfurt, lisbon, 'lisbon');
   const watcher = await pair.visit(frankfurt, '/dr');
   for (const site of [dublin, lisbon]) {
-    const knowsAll = async () =>
-      (await site.must('GET', 'sys/replication/dr/topology')).data.clusters.length === 3;
+    const knowsAll = async () => (await site.read('sys/replication/dr/topology')).clusters.length === 3;
     await until('the standbys know each other', knowsAll);
   }
   // A standby stores its peers a heartbeat after it has heard of them.
@@ -57,11 +56,10 @@ async function loseFrankfurt({ pair, frankfurt, dublin, lisbon, look }: Story): 
   await watcher.see('0 WAL entries behind');
   await look('topology', watcher);
   await lisbon.node.stop('SIGTERM');
-  const token = (await frankfurt.must('POST', 'auth/token/create', { policies: ['default'] })).auth
-    .client_token;
+  const token = await frankfurt.createToken({ policies: ['default'] });
   await settled(frankfurt, dublin);
   await dublin.node.stop('SIGTERM');
-  for (const path of ['payments/stripe', 'web/session']) await put(frankfurt, path, 'of frankfurt');
+  for (const path of ['payments/stripe', 'web/session']) await frankfurt.put(path, 'of frankfurt');
   await frankfurt.must('POST', 'auth/token/revoke', { token });
   await frankfurt.node.stop('SIGKILL');
   await Promise.all([dublin, lisbon].map((site) => site.node.start().then(() => site.unseal())));
@@ -82,7 +80,7 @@ async function openTheWrongStandby({ pair, lisbon, look }: Story): Promise<void>
   await operator.follow('Fail over');
   await operator.see('dublin is the better choice.');
   await look('failover-wrong-cluster', operator);
-  await givePrepared(operator, await operationToken(lisbon));
+  await givePrepared(operator, await lisbon.operationToken());
   await operator.press('Promote lisbon');
   await operator.fill(/^Type "/, 'lisbon');
   await expect(operator.dialog.getByLabel('I know that dublin has newer data')).not.toBeChecked();
@@ -110,7 +108,7 @@ async function failOver({ pair, dublin, look }: Story): Promise<Visitor> {
   await holder.close();
   await order(operator, 'Promote dublin', 'dublin');
   await operator.see('dublin took over from frankfurt');
-  assert.equal((await put(dublin, 'web/session', 'of dublin')).status, 200);
+  assert.equal((await dublin.put('web/session', 'of dublin')).status, 200);
   await look('failover-report', operator);
   const steps = operator.page.getByRole('region', { name: 'What to do next' });
   await expect(steps.getByRole('link', { name: 'Rejoin frankfurt' })).toHaveAttribute(
@@ -141,7 +139,7 @@ async function bringFrankfurtBack({ pair, frankfurt, dublin, look }: Story): Pro
   await operator.see('This cluster refuses the token.');
   await assertAbsent(operator.page.getByText('Token accepted'));
   await operator.press('Use another');
-  await givePrepared(operator, await operationToken(frankfurt));
+  await givePrepared(operator, await frankfurt.operationToken());
   await operator.fill('Token of dublin', dublin.rootToken);
   await operator.see('Token accepted');
   await look('follow', operator);
@@ -165,10 +163,10 @@ async function recover({ dublin, look }: Story, operator: Visitor, token: string
   await operator.confirm('Put back');
   await operator.see('The server put back 1 write.');
   assert.deepEqual(
-    [await get(dublin, 'payments/stripe'), await get(dublin, 'web/session')],
+    [await dublin.get('payments/stripe'), await dublin.get('web/session')],
     ['of frankfurt', 'of dublin'],
   );
-  assert.equal((await dublin.call('GET', 'auth/token/lookup-self', undefined, { token })).status, 403);
+  assert.equal(await dublin.statusOf('auth/token/lookup-self', token), 403);
   await operator.walk('/dr/history?window=15m');
   await operator.see('This cluster was promoted to primary in epoch 2.');
   await look('history', operator);
@@ -179,7 +177,7 @@ async function goHome({ frankfurt }: Story, operator: Visitor): Promise<void> {
   await operator.follow('Show the failback plan');
   await order(operator, 'Make frankfurt the primary', 'frankfurt');
   await operator.see('frankfurt took over from dublin');
-  assert.equal(await get(frankfurt, 'web/session'), 'of dublin');
+  assert.equal(await frankfurt.get('web/session'), 'of dublin');
   await operator.follow('Log in');
   await logIn(operator, frankfurt.rootToken);
 }
@@ -201,18 +199,18 @@ async function backUpAndRestore({ frankfurt, look }: Story, operator: Visitor): 
   await operator.walk('/backups/restore');
   await operator.press('Show the plan');
   await operator.see('The server reads');
-  await put(frankfurt, 'web/session', 'a mistake');
+  await frankfurt.put('web/session', 'a mistake');
   await look('restore-plan', operator);
   await order(operator, 'Restore', 'frankfurt');
   await operator.see('This cluster was restored to');
-  assert.equal(await get(frankfurt, 'web/session'), 'of dublin');
+  assert.equal(await frankfurt.get('web/session'), 'of dublin');
   await operator.close();
 }
 
 async function drillAndSwitchOver({ frankfurt, dublin, look }: Story, operator: Visitor): Promise<void> {
   await settled(frankfurt, dublin);
   await operator.follow('Drills');
-  await givePrepared(operator, await operationToken(dublin));
+  await givePrepared(operator, await dublin.operationToken());
   await operator.fill(/^Your checks/, 'secret/data/payments/stripe\n');
   await operator.fill(/^Token for the checks/, dublin.rootToken);
   await operator.press('Start the drill');
@@ -252,5 +250,5 @@ async function loseASynchronousStandby({ frankfurt, dublin, look }: Story, opera
   await operator.press('Suspend write safety');
   await operator.confirm('Suspend', 'dublin', /no secondary was promoted/);
   await operator.see('An operator suspended write safety');
-  assert.equal((await put(dublin, 'web/session', 'alone')).status, 200);
+  assert.equal((await dublin.put('web/session', 'alone')).status, 200);
 }

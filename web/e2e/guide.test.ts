@@ -1,6 +1,7 @@
 /** Every Web UI section of the disaster-recovery guide, from the first click to the last. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
+import { disposeWith } from '../../tools/cluster/workspace.ts';
 import { assertAbsent } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { expect } from './expect.ts';
@@ -9,19 +10,13 @@ import { initialise, type Keys, logIn, operationToken, unseal } from './pair.ts'
 import { SitePair } from './site-pair.ts';
 import type { Visitor } from './visitor.ts';
 
+const pair = disposeWith({ after }, await SitePair.uninitialized());
+const a = await pair.visit(pair.a);
+const b = await pair.visit(pair.b);
+
 describe('the guide in a browser', () => {
-  let pair: SitePair;
-  let a: Visitor;
-  let b: Visitor;
   let keys: Keys;
   let keysOfB: Keys;
-
-  before(async () => {
-    pair = await SitePair.uninitialized();
-    a = await pair.visit(pair.a);
-    b = await pair.visit(pair.b);
-  });
-  after(() => pair[Symbol.asyncDispose]());
 
   async function accessible(...visitors: readonly Visitor[]): Promise<void> {
     for (const visitor of visitors) assert.deepEqual(await violations(visitor), []);

@@ -1,5 +1,6 @@
 /** The steps that tests of the interface begin with. */
-import type { Visitor } from './visitor.ts';
+import type { Browser } from 'playwright';
+import { Visitor } from './visitor.ts';
 
 export type Keys = { readonly unseal: readonly string[]; readonly rootToken: string };
 
@@ -26,12 +27,38 @@ export async function unseal(visitor: Visitor, keys: Keys): Promise<void> {
   }
 }
 
-export async function logIn(visitor: Visitor, token: string): Promise<void> {
+export async function logIn(visitor: Visitor, token: string, { stay = false } = {}): Promise<void> {
+  if (stay) await visitor.page.getByLabel('Stay logged in').check();
   await visitor.heading('Log in');
   await visitor.page.getByLabel('Method').selectOption({ label: 'Token' });
   await visitor.fill('Token', token);
   await visitor.press('Log in');
   await visitor.page.locator('main h1').filter({ hasNotText: 'Log in' }).waitFor();
+}
+
+/** Fills in and submits the login form, for the method that is labelled `method`. Does not wait for the result. */
+export async function submitPassword(
+  visitor: Visitor,
+  name: string,
+  password: string,
+  method = 'Username',
+): Promise<void> {
+  await visitor.page.getByLabel('Method').selectOption({ label: method });
+  await visitor.fill('Username', name);
+  await visitor.fill('Password', password);
+  await visitor.press('Log in');
+}
+
+/** A new window at `path`, logged in with `token`. */
+export async function openLoggedIn(
+  browser: Browser,
+  address: string,
+  token: string,
+  { path = '/', stay = false } = {},
+): Promise<Visitor> {
+  const visitor = await Visitor.open(browser, address, path);
+  await logIn(visitor, token, { stay });
+  return visitor;
 }
 
 /** The whole ceremony, each key entered by a holder with a browser of their own; gives the decoded token. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { ROLE as LDAP_ROLE, PEOPLE } from '@holdfast/core/backends/directory/testing/memory-directory';
-import { follow, promote, type Site, startSite, startUninitialized } from '../../tests/acceptance/site.ts';
+import { follow, type Site, startSite, startUninitialized } from '../../tools/cluster/builder.ts';
 import { type ClusterNode, until } from '../../tools/cluster/node.ts';
 
 const POLICIES: Readonly<Record<string, string>> = {
@@ -102,7 +102,7 @@ export class Scene implements AsyncDisposable {
       description: 'Scripts of the old data centre',
     });
     for (const [name, policy] of Object.entries(POLICIES)) {
-      await site.must('PUT', `sys/policies/acl/${name}`, { policy });
+      await site.putPolicy(name, policy);
     }
     await site.must('POST', 'sys/namespaces/engineering', { custom_metadata: { owner: 'platform team' } });
     await site.must('POST', 'engineering/sys/namespaces/payments', {});
@@ -133,12 +133,7 @@ export class Scene implements AsyncDisposable {
         password: 'pass-of-the-scene',
         token_policies: policies,
       });
-      await site.must(
-        'POST',
-        `auth/userpass/login/${name}`,
-        { password: 'pass-of-the-scene' },
-        { token: '' },
-      );
+      await site.logIn(`auth/userpass/login/${name}`, { password: 'pass-of-the-scene' });
     }
     await this.#fillAccess();
     const method = await site.must('POST', 'identity/mfa/method/totp', {
@@ -248,7 +243,7 @@ export class Scene implements AsyncDisposable {
     const from = { min_decryption_version: 2, min_encryption_version: 2 };
     await site.must('POST', 'transit/keys/orders/config', from);
     await site.must('POST', 'transit/keys/receipts', { type: 'ecdsa-p256', exportable: true });
-    const { data: auth } = await site.must('GET', 'sys/auth');
+    const auth = await site.read('sys/auth');
     const alias = { alias_name: 'ann', alias_mount_accessor: auth['userpass/'].accessor };
     this.entity = (await site.must('POST', 'identity/lookup/entity', alias)).data.id;
     await site.must('POST', `identity/entity/id/${this.entity}`, { name: 'ann.miller' });
@@ -260,13 +255,13 @@ export class Scene implements AsyncDisposable {
     });
     const wrong = { password: 'not-hers' };
     for (let attempt = 0; attempt < 5; attempt += 1) {
-      await site.call('POST', 'auth/userpass/login/dimitri', wrong, { token: '' });
+      await site.tryLogin('auth/userpass/login/dimitri', wrong);
     }
   }
 
   /** Promotes the secondary while the primary runs, and waits until that one has noticed. */
   async fence(): Promise<void> {
-    await promote(this.dublin);
+    await this.dublin.promote();
     await until('the old primary is fenced', async () => (await this.frankfurt.drStatus()).role === 'fenced');
   }
 

@@ -5,7 +5,6 @@
 
 import { readFileSync } from 'node:fs';
 import { generateKey } from 'openpgp';
-import { operationToken } from '../../tests/acceptance/site.ts';
 import { givePrepared } from './pair.ts';
 import type { Scene } from './scene.ts';
 import type { Visitor } from './visitor.ts';
@@ -1343,7 +1342,7 @@ const READY_STANDBY: readonly Screen[] = [
     route: '/dr/drills',
     at: 'dublin',
     act: async (visitor, { dublin }) => {
-      await givePrepared(visitor, await operationToken(dublin));
+      await givePrepared(visitor, await dublin.operationToken());
       await visitor.see('New drill');
     },
   },

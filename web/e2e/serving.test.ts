@@ -1,10 +1,10 @@
 /** How the server serves the interface, as a browser sees it: where it is, what its policy stops, what it forgets. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { startUninitialized } from '../../tests/acceptance/site.ts';
+import { startUninitialized } from '../../tools/cluster/builder.ts';
 import { startDevSuite } from './dev-server.ts';
 import { expect, withPath } from './expect.ts';
-import { logIn } from './pair.ts';
+import { logIn, openLoggedIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
 const { server, browser } = await startDevSuite();
@@ -80,9 +80,7 @@ describe('serving the interface', () => {
 
   test('logging out leaves nothing: not in storage, not in the page, not behind the back button', async () => {
     await server.call('POST', 'secret/data/private', { data: { word: 'a-word-to-forget' } });
-    const visitor = await Visitor.open(browser, server.address);
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, server.rootToken);
+    const visitor = await openLoggedIn(browser, server.address, server.rootToken, { stay: true });
     await visitor.go('/secrets/kv/secret/show/private');
     await visitor.press('Show word');
     await visitor.see('a-word-to-forget');

@@ -1,41 +1,24 @@
 /** What a browser keeps of a session, how long, and that everything can be done by keyboard. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
+import { disposeWith } from '../../tools/cluster/workspace.ts';
 import { assertAbsent, assertEmpty } from './absence.ts';
 import { violations } from './accessibility.ts';
 import { expect, withParameter, withPath } from './expect.ts';
-import { initialise, type Keys, logIn, unseal } from './pair.ts';
+import { initialise, logIn, unseal } from './pair.ts';
 import { SitePair } from './site-pair.ts';
-import type { Visitor } from './visitor.ts';
+
+const pair = disposeWith({ after }, await SitePair.uninitialized());
+const visitor = await pair.visit(pair.a);
+const keys = await initialise(visitor);
+await unseal(visitor, keys);
+await visitor.heading('Log in');
+const write = (path: string, body: object) => pair.a.call('POST', path, body, { token: keys.rootToken });
+await write('sys/auth/userpass', { type: 'userpass' });
+await write('sys/auth/userpass/tune', { listing_visibility: 'unauth', default_lease_ttl: '1h' });
+await write('auth/userpass/users/ann', { password: ' two words ', token_policies: 'default' });
 
 describe('a session', () => {
-  let pair: SitePair;
-  let visitor: Visitor;
-  let keys: Keys;
-
-  before(async () => {
-    pair = await SitePair.uninitialized();
-    visitor = await pair.visit(pair.a);
-    keys = await initialise(visitor);
-    await unseal(visitor, keys);
-    await visitor.heading('Log in');
-    const token = keys.rootToken;
-    await pair.a.call('POST', 'sys/auth/userpass', { type: 'userpass' }, { token });
-    await pair.a.call(
-      'POST',
-      'sys/auth/userpass/tune',
-      { listing_visibility: 'unauth', default_lease_ttl: '1h' },
-      { token },
-    );
-    await pair.a.call(
-      'POST',
-      'auth/userpass/users/ann',
-      { password: ' two words ', token_policies: 'default' },
-      { token },
-    );
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   test('in memory only, unless the visitor ticks otherwise: a reload ends it', async () => {
     await visitor.page.reload();
     await visitor.page.getByLabel('Username', { exact: true }).waitFor();
@@ -49,8 +32,7 @@ describe('a session', () => {
   });
 
   test('kept on request: a reload continues it, logging out ends it', async () => {
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, keys.rootToken);
+    await logIn(visitor, keys.rootToken, { stay: true });
     await visitor.page.reload();
     await visitor.heading('Overview');
     await visitor.press(/root ·/);
@@ -62,8 +44,7 @@ describe('a session', () => {
   });
 
   test('while a kept token is looked up the frame of the page is there', async () => {
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, keys.rootToken);
+    await logIn(visitor, keys.rootToken, { stay: true });
     const told = Promise.withResolvers<void>();
     await visitor.page.route(/lookup-self/, async (route) => {
       await told.promise;

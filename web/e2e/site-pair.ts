@@ -6,9 +6,10 @@ import {
   type Site,
   startSite,
   startUninitialized,
-} from '../../tests/acceptance/site.ts';
+} from '../../tools/cluster/builder.ts';
 import type { NodeOptions } from '../../tools/cluster/node.ts';
 import { openChromium } from './chromium.ts';
+import { logIn } from './pair.ts';
 import { Visitor } from './visitor.ts';
 
 const NAMES = ['frankfurt', 'dublin'] as const;
@@ -52,6 +53,12 @@ export class SitePair implements AsyncDisposable {
   async visit(target: Site, path = '/'): Promise<Visitor> {
     const visitor = await Visitor.open(this.browser, target.node.address, path);
     this.#visitors.push(visitor);
+    return visitor;
+  }
+
+  async visitAsRoot(target: Site, path = '/'): Promise<Visitor> {
+    const visitor = await this.visit(target, path);
+    await logIn(visitor, target.rootToken);
     return visitor;
   }
 

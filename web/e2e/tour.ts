@@ -54,8 +54,7 @@ async function arrive(scene: Scene, browser: Browser, place: Place): Promise<Vis
   }[place];
   const visitor = await Visitor.open(browser, address);
   if (place === 'frankfurt') {
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, scene.frankfurt.rootToken);
+    await logIn(visitor, scene.frankfurt.rootToken, { stay: true });
   }
   return visitor;
 }

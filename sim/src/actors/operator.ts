@@ -342,8 +342,4 @@ function knownIds(world: World): readonly string[] {
     .map(({ body }) => String(body['id']));
 }
 
-export function idOf(command: Command): string {
-  return String(command.body['id']);
-}
-
 export { dataOf };

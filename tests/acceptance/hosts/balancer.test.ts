@@ -1,15 +1,12 @@
 /** HAProxy in front of the cluster port of two sites: `primary_cluster_addr` names it, and it routes to the primary. */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { type Cleanup, follow, rejoin, type Site, startSite } from '../../../tools/cluster/builder.ts';
+import { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { startHaproxy } from '../../../tools/cluster/production/balancer.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { needPrograms } from '../../../tools/need.ts';
-import { type Cleanup, follow, get, promote, put, rejoin, type Site, startSite } from '../site.ts';
 
 /** Writes that are tried after the old primary has learnt of its successor. */
 const LATE_WRITES = 20;
@@ -55,18 +52,8 @@ type Balancer = {
 };
 
 async function startBalancer(t: Cleanup, port: number, sites: readonly Site[]): Promise<Balancer> {
-  needPrograms('haproxy');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-balancer-'));
   const asked = await freePort();
-  const file = join(folder, 'haproxy.cfg');
-  writeFileSync(file, configuration(port, asked, sites));
-  const balancer: ChildProcess = spawn('haproxy', ['-db', '-f', file], { stdio: 'ignore' });
-  const ended = new Promise((resolve) => balancer.once('exit', resolve));
-  t.after(async () => {
-    balancer.kill('SIGKILL');
-    await ended;
-    rmSync(folder, { recursive: true, force: true });
-  });
+  await startHaproxy(t, configuration(port, asked, sites));
   return {
     address: `https://127.0.0.1:${port}`,
     leadsTo: async ({ node }) => {
@@ -82,18 +69,14 @@ async function startBalancer(t: Cleanup, port: number, sites: readonly Site[]): 
 async function returnUnderLoad(site: Site): Promise<ReadonlyMap<number, number>> {
   const statuses = new Map<number, number>();
   const write = async () => {
-    const { status } = await put(site, 'late', 'v');
+    const { status } = await site.put('late', 'v');
     statuses.set(status, (statuses.get(status) ?? 0) + 1);
   };
   await site.node.start();
-  let over = false;
-  const writer = (async () => {
-    while (!over) await write();
-  })();
+  const load = new Load().repeat(write);
   await site.unseal();
   await until('the old primary knows of its successor', async () => (await site.drStatus()).fenced !== null);
-  over = true;
-  await writer;
+  await load.stop();
   for (let i = 0; i < LATE_WRITES; i++) await write();
   return statuses;
 }
@@ -104,7 +87,7 @@ async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Pro
   const options = clusterAddr === 'balancer' ? { advertisedCluster: `127.0.0.1:${port}` } : {};
   const [a, b] = await Promise.all([startSite(t, 'a', options), startSite(t, 'b', options)]);
   const { address, leadsTo } = await startBalancer(t, port, [a, b]);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.mountSecrets();
   await a.must('POST', 'sys/replication/dr/primary/enable', { primary_cluster_addr: address });
   await leadsTo(a);
   await follow(a, b, 'b');
@@ -113,22 +96,22 @@ async function failoverAndBack(t: Cleanup, clusterAddr: 'own' | 'balancer'): Pro
   const own = clusterAddr === 'own' ? [`https://${a.node.host}:${a.node.clusterPort}`] : [];
   assert.deepEqual(status.known_primary_cluster_addrs, [address, ...own]);
 
-  await put(a, 'kept', 'v');
+  await a.put('kept', 'v');
   await settled(a, b);
   for (const [lost, successor, round] of [
     [a, b, 1],
     [b, a, 2],
   ] as const) {
     await lost.node.stop('SIGKILL');
-    await promote(successor, undefined, { primary_cluster_addr: address });
-    assert.equal((await put(successor, `round/${round}`, 'v')).status, 200);
+    await successor.promote(undefined, { primary_cluster_addr: address });
+    assert.equal((await successor.put(`round/${round}`, 'v')).status, 200);
     // Without addresses of their own, the two cannot reach each other before the balancer's next check.
     if (clusterAddr === 'balancer') await leadsTo(successor);
     const statuses = await returnUnderLoad(lost);
     assert.deepEqual([...statuses.keys()], [503], `${lost.node.name} acknowledges nothing`);
     await leadsTo(successor);
     await rejoin(lost, successor, `${lost.node.name}-${round}`);
-    assert.equal(await get(successor, 'kept'), 'v');
+    assert.equal(await successor.get('kept'), 'v');
   }
 }
 

@@ -8,10 +8,10 @@ import { haproxyConfig } from '../../../server/src/deploy/haproxy.ts';
 import { LAYOUT } from '../../../server/src/deploy/layout.ts';
 import { readDescription } from '../../../server/src/deploy/read-description.ts';
 import { callApi } from '../../../tools/cluster/api.ts';
+import { type Cleanup, type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { startBalancer } from '../../../tools/cluster/production/balancer.ts';
-import { type Cleanup, promote, type Site, startPair, startSite } from '../site.ts';
 
 /** Returns a function that names the cluster which a new connection reaches. */
 async function balance(t: Cleanup, sites: readonly [Site, Site]): Promise<() => Promise<string | undefined>> {
@@ -45,11 +45,7 @@ backup { to = "/backups" }`;
 }
 
 async function startAtUnknownPort(site: Site): Promise<void> {
-  const { configFile, clusterPort } = site.node;
-  writeFileSync(
-    configFile,
-    readFileSync(configFile, 'utf8').replaceAll(`:${clusterPort}"`, `:${await freePort()}"`),
-  );
+  site.node.reconfigure(new RegExp(`:${site.node.clusterPort}"`, 'g'), `:${await freePort()}"`);
   await site.resume();
 }
 
@@ -59,11 +55,11 @@ test('HAProxy avoids a former primary that was never fenced, until the newer one
   await until('clients reach the primary', async () => (await reached()) === a.node.name);
   await Promise.all([a.node.stop('SIGKILL'), b.node.stop()]);
   await startAtUnknownPort(b);
-  await promote(b);
+  await b.promote();
   await until('clients reach the promoted cluster', async () => (await reached()) === b.node.name);
 
   await startAtUnknownPort(a);
-  await until('the former primary serves', async () => (await a.call('GET', 'sys/health')).status === 200);
+  await until('the former primary serves', async () => (await a.statusOf('sys/health')) === 200);
   for (let count = 0; count < 40; count += 1) {
     assert.notEqual(await reached(), a.node.name);
     await pause(100);

@@ -3,20 +3,23 @@
  * environment says how many of each: `ROUNDS=20 npm run proof -- tests/acceptance/hosts/switchover.test.ts`.
  */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { certify } from '@holdfast/core/base/x509/testing/authority';
-import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
+import type { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
+import { jsonLines } from '../../../tools/cluster/api.ts';
+import { activate, initialize, type Site, startPair } from '../../../tools/cluster/builder.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { startDatabase, startNode } from '../../../tools/cluster/postgresql.ts';
+import { startHaproxy } from '../../../tools/cluster/production/balancer.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { needPrograms, needVault } from '../../../tools/need.ts';
+import { needVault } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { initialize, startNode, unsealWithKeysOf } from '../nodes/cluster.ts';
-import { activate, activationToken, type Site, startPair } from '../site.ts';
+import { unsealWithKeysOf } from '../nodes/handover.ts';
 import { caBundleOf, clientOf, FlawlessClients, operatorOf } from '../switchover-load.ts';
 
 const ROUNDS = Number(process.env['ROUNDS'] ?? 1);
@@ -30,28 +33,15 @@ const listenerConfig = `
 /** The overlap must outlast the balancer's slowest health check: an interval of 2 s and a timeout of 10 s. */
 const OVERLAP = 'replication { switchover_overlap = "13s" }';
 
-/** Runs a program with a configuration file until the test ends. Returns its output. */
-function start(t: TestContext, file: string, text: string, [program = '', ...args]: readonly string[]) {
+/** Runs a command of Vault with a configuration file until the test ends. */
+function startVault(t: TestContext, command: string, file: string, text: string): Promise<Daemon> {
   writeFileSync(file, text);
   const env = { HOME: join(file, '..'), PATH: process.env['PATH'], VAULT_MAX_RETRIES: '0' };
-  const child = spawn(program, [...args, file], { env });
-  let printed = '';
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.on('data', (chunk) => {
-      printed += chunk;
-    });
-  }
-  const ended = new Promise((resolve) => child.once('exit', resolve));
-  t.after(async () => {
-    child.kill('SIGKILL');
-    await ended;
-  });
-  return () => printed;
+  return new Daemon(t, [needVault(), command, '-config', file], { env }).start();
 }
 
 /** Starts HAProxy with the health checks of docs/operating.md. */
-async function startBalancer(t: TestContext, folder: string, sites: readonly Site[], query: string) {
-  needPrograms('haproxy');
+async function startBalancer(t: TestContext, sites: readonly Site[], query: string) {
   const [http, tcp] = [await freePort(), await freePort()];
   const servers = (options: string) =>
     sites.map(({ node }, at) => `  server s${at} ${node.host}:${node.apiPort} ${options}`).join('\n');
@@ -80,7 +70,8 @@ listen tcp
   bind 127.0.0.1:${tcp}
 ${servers('send-proxy-v2 check-send-proxy source 127.0.0.2')}
 `;
-  const log = start(t, join(folder, 'haproxy.cfg'), configuration, ['haproxy', '-db', '-f']);
+  const haproxy = await startHaproxy(t, configuration);
+  const log = () => haproxy.output;
   const primaries = `${sites.length / 2},${sites.length / 2}`;
   await until(
     () => `the balancer has found the primary: ${log()}`,
@@ -147,17 +138,14 @@ listener "tcp" {
   address     = "127.0.0.1:${port}"
   tls_disable = true
 }`;
-  const vault = needVault();
-  const logs = [
-    start(t, join(folder, `agent-${mode}.hcl`), `${common}\n${template}`, [vault, 'agent', '-config']),
-    start(t, join(folder, `proxy-${mode}.hcl`), `${common}\n${listener}`, [vault, 'proxy', '-config']),
-  ];
-  const log = () => logs.map((one) => one()).join('\n');
+  const daemons = await Promise.all([
+    startVault(t, 'agent', join(folder, `agent-${mode}.hcl`), `${common}\n${template}`),
+    startVault(t, 'proxy', join(folder, `proxy-${mode}.hcl`), `${common}\n${listener}`),
+  ]);
+  const log = () => daemons.map(({ output }) => output).join('\n');
   const proxy = clientOf(t, `http://127.0.0.1:${port}`, {});
-  await until(
-    log,
-    async () => existsSync(rendered) && logs.every((one) => one().includes('renewed auth token')),
-  );
+  const hasRenewed = ({ output }: Daemon) => output.includes('renewed auth token');
+  await until(log, async () => existsSync(rendered) && daemons.every(hasRenewed));
   return { proxy, log };
 }
 
@@ -178,7 +166,7 @@ async function switchUnderLoad(
   const web = await certify('CN=web');
   const bound = { token_policies: 'app', token_bound_cidrs: CLIENT };
   await a.must('POST', 'auth/cert/certs/web', { certificate: web.pem, ...bound });
-  const { log, addresses } = await startBalancer(t, folder, sites, first.length > 1 ? '?standbyok=true' : '');
+  const { log, addresses } = await startBalancer(t, sites, first.length > 1 ? '?standbyok=true' : '');
 
   const load = new FlawlessClients(t);
   const shown = clientOf(t, addresses.tcp, { ca, localAddress: CLIENT, cert: web.pem, key: web.keyPem });
@@ -206,7 +194,7 @@ async function switchUnderLoad(
     for (const [successor, workflow, former] of moves) {
       await order(successor, workflow);
       load.assertNoFailure(log);
-      await until('the overlap is over', async () => (await former.call('GET', 'sys/health')).status === 472);
+      await until('the overlap is over', async () => (await former.statusOf('sys/health')) === 472);
       // The next one meets the balancer before, while and after it drops the former primary.
       await pause((round % 4) * 1100);
     }
@@ -217,32 +205,29 @@ async function switchUnderLoad(
     [],
   );
   assert.doesNotMatch(log(), /no server available/);
-  const requests = readFileSync(join(folder, 'audit.log'), 'utf8')
-    .trim()
-    .split('\n')
-    .map((line) => JSON.parse(line))
-    .flatMap(({ type, request }) => (type === 'request' ? [request] : []));
+  const requests = jsonLines(readFileSync(join(folder, 'audit.log'), 'utf8')).flatMap(({ type, request }) =>
+    type === 'request' ? [request] : [],
+  );
   const at = (path: string) => requests.filter((request) => request.path.startsWith(path));
   assert.deepEqual([at('auth/approle/login').length, at('database/creds').length], [4, 3]);
   assert.deepEqual([...new Set(at('secret/data/busy').map((request) => request.remote_address))], [CLIENT]);
 }
 
-async function startDatabase(t: TestContext): Promise<PostgresqlServer> {
-  const database = await PostgresqlServer.start();
-  t.after(() => database[Symbol.asyncDispose]());
+async function startRoleDatabase(t: TestContext): Promise<PostgresqlServer> {
+  const database = await startDatabase(t);
   await database.sql('ALTER ROLE vault CREATEROLE', 'postgres');
   return database;
 }
 
 test('behind HAProxy no request fails, and Vault Agent and Vault Proxy keep their tokens and database users', async (t) => {
   const { a, b } = await startPair(t, { listenerConfig, extraConfig: OVERLAP });
-  await switchUnderLoad(t, await startDatabase(t), [a], [b]);
+  await switchUnderLoad(t, await startRoleDatabase(t), [a], [b]);
 });
 
 test('nor between clusters of two nodes with a write lease, whose standby nodes take requests too', async (t) => {
   const extraConfig = `fence { stop_reads = true }\n${OVERLAP}`;
   const startCluster = async (cluster: string) => {
-    const database = await startDatabase(t);
+    const database = await startRoleDatabase(t);
     const node = (at: number) =>
       startNode(t, `${cluster}-${at}`, database.url(), { cluster, listenerConfig, extraConfig });
     const sites = [await node(0), await node(1)] as const;
@@ -253,7 +238,7 @@ test('nor between clusters of two nodes with a write lease, whose standby nodes 
       : { database, active: sites[1], standby: sites[0] };
   };
   const [a, b] = await Promise.all([startCluster('a'), startCluster('b')]);
-  await activate(a.active, b.active, await activationToken(a.active, 'b'));
+  await activate(a.active, b.active, await a.active.activationToken('b'));
   b.active.useKeysOf(a.active);
   await unsealWithKeysOf(a.active, b.standby);
   await settled(a.active, b.active);
@@ -265,6 +250,6 @@ test('nor between clusters of two nodes with a write lease, whose standby nodes 
       const { status, json } = await site.call('GET', 'sys/health?standbyok=true');
       return status === 503 && json.write_lease_lapsed;
     });
-    assert.equal((await site.call('GET', 'secret/data/settings')).status, 503);
+    assert.equal(await site.statusOf('secret/data/settings'), 503);
   }
 });

@@ -7,11 +7,17 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import {
+  type Site,
+  startRaftNodes,
+  startSite,
+  staticSeal,
+  transitSeal,
+} from '../../../tools/cluster/builder.ts';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needBundledEtcd, needVault } from '../../../tools/need.ts';
-import { type Site, startSite, staticSeal, transitSeal } from '../site.ts';
 import { assertIntact, leaderOf } from './handover.ts';
-import { becomesUnsealed, type RaftSites, sealStatus, startRaftNodes } from './raft-cluster.ts';
 
 const VAULT = needVault();
 
@@ -22,12 +28,12 @@ async function vault(site: Site, ...args: readonly string[]): Promise<AnyJson> {
 }
 
 /** Initializes the first node. The others join and unseal by themselves. */
-async function form(cluster: RaftSites): Promise<void> {
-  const first = cluster.sites[0] as Site;
+async function form(cluster: Cluster): Promise<void> {
+  const first = cluster.servers[0] as Site;
   const init = await vault(first, 'operator', 'init', '-recovery-shares=3', '-recovery-threshold=2');
-  for (const site of cluster.sites)
+  for (const site of cluster.servers)
     Object.assign(site, { keys: init.recovery_keys_b64, rootToken: init.root_token });
-  await settled(cluster.sites);
+  await settled(cluster);
 }
 
 async function operationToken(site: Site): Promise<string> {
@@ -49,13 +55,13 @@ test('the data survives the loss of a node, a site and a key service; only the l
   });
   await Promise.all([a, b].map(form));
 
-  const primary = await a.active();
+  const primary = await a.serving();
   await vault(primary, 'secrets', 'enable', '-path=secret', 'kv-v2');
   await vault(primary, 'write', '-f', 'sys/replication/dr/primary/enable');
   const { wrap_info } = await vault(primary, 'write', 'sys/replication/dr/primary/secondary-token', 'id=b');
   const enable = [`token=${wrap_info.token}`, `ca_file=${primary.node.tls.caFile}`];
-  await vault(await b.active(), 'write', 'sys/replication/dr/secondary/enable', ...enable);
-  for (const site of b.sites) site.useKeysOf(primary);
+  await vault(await b.serving(), 'write', 'sys/replication/dr/secondary/enable', ...enable);
+  for (const site of b.servers) site.useKeysOf(primary);
 
   const written: string[] = [];
   /** Reads all earlier secrets, and writes another. */
@@ -68,11 +74,11 @@ test('the data survives the loss of a node, a site and a key service; only the l
   await hasAll(primary, 'set-up');
 
   await primary.node.stop('SIGKILL');
-  await hasAll(await a.active(), 'node');
+  await hasAll(await a.serving(), 'node');
   await assertIntact(a);
-  await settled(a.sites, b.sites);
+  await settled(a, b);
 
-  await Promise.all(a.sites.map(({ node }) => node.stop('SIGKILL')));
+  await a.stop('SIGKILL');
   const promoted = await leaderOf(b);
   await vault(
     promoted,
@@ -80,18 +86,18 @@ test('the data survives the loss of a node, a site and a key service; only the l
     'sys/replication/dr/secondary/promote',
     `dr_operation_token=${await operationToken(promoted)}`,
   );
-  await hasAll(await b.active(), 'site');
-  await settled(b.sites);
+  await hasAll(await b.serving(), 'site');
+  await settled(b);
 
-  await Promise.all([service, ...b.sites].map(({ node }) => node.stop('SIGKILL')));
-  await Promise.all(b.sites.map(({ node }) => node.start()));
-  for (const site of b.sites) {
-    assert.equal((await sealStatus(site)).sealed, true);
+  await Promise.all([service, ...b.servers].map(({ node }) => node.stop('SIGKILL')));
+  await Promise.all(b.servers.map(({ node }) => node.start()));
+  for (const site of b.servers) {
+    assert.equal((await site.sealStatus()).sealed, true);
     for (const key of site.keys.slice(0, 2))
       await vault(site, 'write', 'sys/unseal', `key=${key}`, 'recover=true');
-    await becomesUnsealed(site);
+    await site.becomesUnsealed();
   }
-  await hasAll(await b.active(), 'key-service');
-  await settled(b.sites);
+  await hasAll(await b.serving(), 'key-service');
+  await settled(b);
   await assertIntact(b);
 });

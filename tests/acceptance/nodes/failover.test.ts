@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from '../../../tools/cluster/node.ts';
-import type { Site } from '../site.ts';
-import { becomesStandby, startNodes, Writers } from './cluster.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
+import { healthOf, until } from '../../../tools/cluster/node.ts';
+import { startPostgresqlCluster } from '../../../tools/cluster/postgresql.ts';
 import { assertIntact } from './handover.ts';
+import { Writers } from './writers.ts';
 
 const NODES = 3;
 /** Between two events. */
@@ -36,15 +37,20 @@ const LOSSES: Readonly<Record<string, (active: Site) => Promise<() => Promise<vo
   },
 };
 
+/** Waits until `site` follows another one. */
+async function becomesStandby(site: Site): Promise<void> {
+  await until(`${site.node.name} stands by`, async () => (await healthOf(site.node)) === 429);
+}
+
 test('a lost active node is replaced, and no write is lost or done twice', async (t) => {
-  const nodes = await startNodes(t, NODES);
+  const nodes = await startPostgresqlCluster(t, NODES);
   for (const [how, lose] of Object.entries(LOSSES)) {
     await t.test(`the active node ${how}`, async (step) => {
       const writers = new Writers(step, nodes, WRITERS, how.replaceAll(' ', '-'));
       await writers.reach(WRITES);
-      const old = await nodes.active();
+      const old = await nodes.serving();
       const back = await lose(old);
-      await until('another node is active', async () => (await nodes.active()) !== old);
+      await until('another node is active', async () => (await nodes.serving()) !== old);
       await writers.reach(WRITES);
       await back();
       await becomesStandby(old);
@@ -58,9 +64,9 @@ test('a lost active node is replaced, and no write is lost or done twice', async
   await t.test('all nodes are started again, one of them unsealed late', async (step) => {
     const writers = new Writers(step, nodes, WRITERS, 'all');
     await writers.reach(WRITES);
-    await Promise.all(nodes.sites.map(({ node }) => node.stop('SIGKILL')));
-    await Promise.all(nodes.sites.map(({ node }) => node.start()));
-    const [late, ...others] = nodes.sites;
+    await nodes.stop('SIGKILL');
+    await Promise.all(nodes.servers.map(({ node }) => node.start()));
+    const [late, ...others] = nodes.servers;
     assert.ok(late !== undefined);
     for (const site of others) await site.unseal();
     await writers.reach(WRITES);

@@ -1,10 +1,10 @@
 /** A logged-in operator disables and recovers mounts while a logged-in application writes through every node. */
 import assert from 'node:assert/strict';
+import type { Cleanup, Site } from '../../../tools/cluster/builder.ts';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import type { Cleanup, Site } from '../site.ts';
 import { whileWriting } from '../writers.ts';
-import { insist } from './cluster.ts';
-import type { RaftSites } from './raft-cluster.ts';
 import type { Secrets } from './secrets.ts';
 
 const POLICIES = {
@@ -38,23 +38,22 @@ export async function startBackups(t: Cleanup, site: Site): Promise<void> {
     path_prefix: folder,
     verify_interval: 0,
   });
-  const { status, stderr } = await site.cli(['operator', 'dr', 'backup', 'run']);
-  assert.equal(status, 0, stderr);
+  await site.command('operator', 'dr', 'backup', 'run');
 }
 
 /** Creates `mount`, and disables it under writes. Returns those that were acknowledged. */
-export async function disableUnderWrites(cluster: RaftSites, token: string, mount: string): Promise<Secrets> {
-  const active = await cluster.active();
+export async function disableUnderWrites(cluster: Cluster, token: string, mount: string): Promise<Secrets> {
+  const active = await cluster.serving();
   const operator = { token: await logIn(active, 'operator') };
   await active.must('POST', `sys/mounts/${mount}`, { type: 'kv-v2' }, operator);
   const disable = () => active.must('DELETE', `sys/mounts/${mount}`, undefined, operator);
-  return secretsOf(mount, await whileWriting({ nodes: cluster.sites, token, mount }, disable));
+  return secretsOf(mount, await whileWriting({ nodes: cluster.servers, token, mount }, disable));
 }
 
 /** Recovers `mount` through a standby node. Returns the writes to `secret/` that were acknowledged meanwhile. */
-export async function recoverUnderWrites(cluster: RaftSites, token: string, mount: string): Promise<Secrets> {
-  const active = await cluster.active();
-  const standby = cluster.sites.find((site) => site !== active) ?? assert.fail();
+export async function recoverUnderWrites(cluster: Cluster, token: string, mount: string): Promise<Secrets> {
+  const active = await cluster.serving();
+  const standby = cluster.servers.find((site) => site !== active) ?? assert.fail();
   const operator = { token: await logIn(active, 'operator') };
   const recover = async () => {
     const { stdout, stderr } = await standby.cli(['recover', '-yes', `${mount}/`], operator);
@@ -62,7 +61,7 @@ export async function recoverUnderWrites(cluster: RaftSites, token: string, moun
   };
   return secretsOf(
     'secret',
-    await whileWriting({ nodes: cluster.sites, token, mount: 'secret', restMs: REST_MS }, recover),
+    await whileWriting({ nodes: cluster.servers, token, mount: 'secret', restMs: REST_MS }, recover),
   );
 }
 

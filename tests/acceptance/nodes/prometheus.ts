@@ -1,17 +1,16 @@
 /** A real Prometheus that scrapes nodes and evaluates docs/alerts.yml. Only the durations of the rules are shortened. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Cleanup, Site } from '../../../tools/cluster/builder.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needPrometheus } from '../../../tools/need.ts';
-import type { Cleanup, Site } from '../site.ts';
 
 export const RULES: string = readFileSync(join(ROOT, 'docs/alerts.yml'), 'utf8');
 
@@ -27,7 +26,7 @@ export class Prometheus {
 
   /** The label `instance` is the name of a node. */
   static async start(t: Cleanup, sites: readonly Site[]): Promise<Prometheus> {
-    const folder = mkdtempSync(join(tmpdir(), 'holdfast-prometheus-'));
+    const workspace = new Workspace(t, 'prometheus');
     const job = {
       job_name: 'holdfast',
       scheme: 'https',
@@ -47,37 +46,21 @@ export class Prometheus {
         .replace(/(?<=seconds_since_contact > )\d+/, '3'),
       'prometheus.yml': JSON.stringify({ global, rule_files: ['alerts.yml'], scrape_configs: [job] }),
     };
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-    return Prometheus.#run(t, folder, 'prometheus.yml');
+    for (const [name, text] of Object.entries(files)) workspace.write(name, text);
+    return Prometheus.#run(workspace, 'prometheus.yml');
   }
 
   /** Uses an existing configuration and its rules unchanged. */
   static startWith(t: Cleanup, configFile: string): Promise<Prometheus> {
-    return Prometheus.#run(t, mkdtempSync(join(tmpdir(), 'holdfast-prometheus-')), configFile);
+    return Prometheus.#run(new Workspace(t, 'prometheus'), configFile);
   }
 
-  static async #run(t: Cleanup, folder: string, configFile: string): Promise<Prometheus> {
+  static async #run(workspace: Workspace, configFile: string): Promise<Prometheus> {
     const address = `127.0.0.1:${await freePort()}`;
-    const child = spawn(
-      needPrometheus(),
-      [
-        `--config.file=${configFile}`,
-        '--storage.tsdb.path=data',
-        `--web.listen-address=${address}`,
-        '--log.level=error',
-      ],
-      { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] },
-    );
-    const exited = once(child, 'exit');
-    t.after(async () => {
-      child.kill('SIGKILL');
-      await exited;
-      rmSync(folder, { recursive: true, force: true });
-    });
-    await until('Prometheus is ready', async () => {
-      assert.equal(child.exitCode, null, 'Prometheus has exited');
-      return (await fetch(`http://${address}/-/ready`).catch(() => undefined))?.ok;
-    });
+    const flags = ['--storage.tsdb.path=data', `--web.listen-address=${address}`, '--log.level=error'];
+    const command = [needPrometheus(), `--config.file=${configFile}`, ...flags];
+    const daemon = new Daemon(workspace, command, { cwd: workspace.folder });
+    await daemon.start(async () => (await fetch(`http://${address}/-/ready`)).ok);
     return new Prometheus(address);
   }
 

@@ -4,11 +4,17 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import {
+  follow,
+  type Site,
+  startRaftCluster,
+  startRaftNodes,
+  startSite,
+  staticSeal,
+} from '../../../tools/cluster/builder.ts';
 import { healthOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { follow, get, promote, type Site, startSite, staticSeal } from '../site.ts';
-import { insist } from './cluster.ts';
-import { becomesUnsealed, startRaftCluster, startRaftNodes } from './raft-cluster.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 
 const seal = staticSeal();
 const node = () => ({ extraConfig: seal });
@@ -16,32 +22,32 @@ const write = (site: Site, name: string) => insist(site, `secret/data/${name}`, 
 
 /** A stopped node with another `node_id`, other ports, and the disk of `original`. */
 async function copyOf(t: TestContext, original: Site): Promise<Site> {
-  const [copy] = (await startRaftNodes(t, 'copy', 1, { retryJoin: false, node })).sites;
+  const [copy] = (await startRaftNodes(t, 'copy', 1, { retryJoin: false, node })).servers;
   assert.ok(copy);
   await Promise.all([copy.node.stop(), original.node.stop()]);
   rmSync(copy.node.dataFolder, { recursive: true });
   execFileSync('cp', ['-a', '--sparse=always', original.node.dataFolder, copy.node.dataFolder]);
   await original.node.start();
-  await becomesUnsealed(original);
+  await original.becomesUnsealed();
   return copy.useKeysOf(original);
 }
 
 test('copies of the disks of a DR pair leave the pair alone', async (t) => {
   const raft = await startRaftCluster(t, 'a', 2, { node });
   const b = await startSite(t, 'b', { seal });
-  await write(await raft.active(), 'before');
-  await follow(await raft.active(), b);
+  await write(await raft.serving(), 'before');
+  await follow(await raft.serving(), b);
   const isUnharmed = async (name: string) => {
-    await write(await raft.active(), name);
-    await settled(await raft.active(), b);
-    assert.equal(await get(await raft.active(), 'of-the-copy'), undefined);
+    await write(await raft.serving(), name);
+    await settled(await raft.serving(), b);
+    assert.equal(await (await raft.serving()).get('of-the-copy'), undefined);
   };
 
   await t.test(
     'a recovered standby node keeps its writes, and reaches no backup or other server',
     async (t) => {
-      const active = await raft.active();
-      const standby = raft.sites.find((site) => site !== active);
+      const active = await raft.serving();
+      const standby = raft.servers.find((site) => site !== active);
       assert.ok(standby);
       const copy = await copyOf(t, standby);
       const { name, host, clusterPort, dataFolder, folder } = copy.node;
@@ -50,10 +56,10 @@ test('copies of the disks of a DR pair leave the pair alone', async (t) => {
         JSON.stringify([{ id: name, address: `${host}:${clusterPort}` }]),
       );
       await copy.node.start();
-      await becomesUnsealed(copy);
+      await copy.becomesUnsealed();
       // The leader lease in its data still names the original's active node.
       await write(copy, 'of-the-copy');
-      assert.equal(await get(copy, 'before'), 'before');
+      assert.equal(await copy.get('before'), 'before');
       const backup = await copy.call('POST', 'sys/replication/dr/backup/config/daily', {
         path_prefix: join(folder, 'backups'),
       });
@@ -61,7 +67,7 @@ test('copies of the disks of a DR pair leave the pair alone', async (t) => {
       await insist(copy, 'sys/auth/jwt', { type: 'jwt' });
       const jwt = await copy.call('POST', 'auth/jwt/config', { jwks_url: b.node.address });
       assert.match(jwt.text, /isolated copy/);
-      assert.equal((await copy.call('GET', 'sys/storage/raft/snapshot')).status, 200);
+      assert.equal(await copy.statusOf('sys/storage/raft/snapshot'), 200);
       await isUnharmed('first');
     },
   );
@@ -76,9 +82,9 @@ test('copies of the disks of a DR pair leave the pair alone', async (t) => {
       await copy.node.start();
       await until('the copy is a DR secondary', async () => (await healthOf(copy.node)) === 472);
       await until('it cannot connect', async () => /isolated copy/.test((await copy.drStatus()).last_error));
-      await promote(copy);
+      await copy.promote();
       await write(copy, 'of-the-copy');
-      assert.equal(await get(copy, 'before'), 'before');
+      assert.equal(await copy.get('before'), 'before');
       await isUnharmed('second');
     });
 });
@@ -89,7 +95,7 @@ test('a marked copy with storage "file" is isolated until the mark is deleted', 
   const restart = async () => {
     await site.node.stop();
     await site.node.start();
-    await becomesUnsealed(site);
+    await site.becomesUnsealed();
     return site.call('POST', 'sys/replication/dr/backup/config/daily', {
       path_prefix: join(folder, 'backups'),
     });

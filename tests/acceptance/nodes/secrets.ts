@@ -1,11 +1,10 @@
 /** Many secrets below `secret/`, and what each must be. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
-import { Agent } from 'node:https';
-import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { type AnyJson, keptAlive } from '../../../tools/cluster/api.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
+import { inParallel } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import type { Site } from '../site.ts';
 
 const CLIENTS = 16;
 
@@ -40,7 +39,7 @@ async function forEach(
   token: string,
   work: (send: (method: string, body?: unknown) => Promise<AnyJson>, value: string) => Promise<void>,
 ): Promise<void> {
-  const agent = new Agent({ ca: readFileSync(site.node.tls.caFile), keepAlive: true });
+  const agent = keptAlive(site.node.tls.caFile);
   const send = async (path: string, method: string, body?: unknown) => {
     const { status, text, json } = await until(`${site.node.name} serves ${path}`, async () => {
       const answer = await site.call(method, path, body, { agent, token });
@@ -49,9 +48,7 @@ async function forEach(
     assert.equal(status, 200, `${method} ${path}: ${text}`);
     return json;
   };
-  const left = secrets.entries();
-  const client = async () => {
-    for (const [path, value] of left) await work((method, body) => send(path, method, body), value);
-  };
-  await Promise.all(Array.from({ length: CLIENTS }, client)).finally(() => agent.destroy());
+  await inParallel([...secrets], CLIENTS, ([path, value]) =>
+    work((method, body) => send(path, method, body), value),
+  ).finally(() => agent.destroy());
 }

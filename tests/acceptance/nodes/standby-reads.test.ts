@@ -3,11 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
+import { type Site, startRaftCluster } from '../../../tools/cluster/builder.ts';
 import { healthOf, until } from '../../../tools/cluster/node.ts';
-import type { Site } from '../site.ts';
-import { startNodes } from './cluster.ts';
+import { startPostgresqlCluster } from '../../../tools/cluster/postgresql.ts';
 import { assertIntact, handOver } from './handover.ts';
-import { startRaftCluster } from './raft-cluster.ts';
 
 const SECRET = 'secret/data/x';
 /** With it a node redirects what it does not serve itself. */
@@ -29,7 +28,7 @@ async function readsEveryWriteAndRevocation(active: Site, standby: Site): Promis
   await until('its request workers serve', async () => (await onWorkers()) > 0);
   const before = await onWorkers();
   for (let n = 0; n < 10; n++) {
-    const token = (await active.must('POST', 'auth/token/create', {})).auth.client_token;
+    const token = await active.createToken({});
     await (n % 2 === 0 ? active : standby).must('POST', SECRET, { data: { n } });
     assert.deepEqual((await read(token)).json.data?.data, { n });
     await active.must('POST', 'auth/token/revoke', { token });
@@ -79,7 +78,7 @@ async function stopsReading(standby: Site): Promise<void> {
 test('a Raft standby reads every acknowledged write and revocation, and nothing without a quorum', async (t) => {
   const raft = await startRaftCluster(t, 'reads', 3, { node: () => READING });
   const active = await handOver(raft);
-  const [standby, other] = raft.sites.filter((site) => site !== active) as [Site, Site];
+  const [standby, other] = raft.servers.filter((site) => site !== active) as [Site, Site];
   await readsEveryWriteAndRevocation(active, standby);
   await spendsPasscodesOnce(active, standby);
   await until('a version check replaces a storage read', async () =>
@@ -91,9 +90,9 @@ test('a Raft standby reads every acknowledged write and revocation, and nothing 
 });
 
 test('a PostgreSQL standby reads every acknowledged write and revocation, and nothing without its database', async (t) => {
-  const nodes = await startNodes(t, 2, READING);
-  const active = await nodes.active();
-  const standby = nodes.sites.find((site) => site !== active) ?? assert.fail();
+  const nodes = await startPostgresqlCluster(t, 2, READING);
+  const active = await nodes.serving();
+  const standby = nodes.servers.find((site) => site !== active) ?? assert.fail();
   await readsEveryWriteAndRevocation(active, standby);
   const metrics = await until('the standby shows its own metrics', async () => {
     const text = await metricsAfterRead(standby);

@@ -6,9 +6,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { callPlain } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { needEtcd } from '../../../tools/need.ts';
-import { call, Sample } from '../stored/sample.ts';
+import { Sample } from '../stored/sample.ts';
 
 const REBUILT = /the Merkle tree is being rebuilt/;
 
@@ -54,7 +55,7 @@ function start(sample: Sample, names: readonly string[]): Promise<readonly strin
   return Promise.all(
     names.map(async (name) => {
       const node = await sample.start(name, { env });
-      for (const key of sample.json('held').keys) await call(node, 'sys/unseal', '', 'PUT', { key });
+      for (const key of sample.json('held').keys) await callPlain(node, 'sys/unseal', '', 'PUT', { key });
       return node;
     }),
   );
@@ -64,11 +65,12 @@ function start(sample: Sample, names: readonly string[]): Promise<readonly strin
 async function assertWhole(sample: Sample, nodes: readonly string[]): Promise<void> {
   const { token, secrets } = sample.json('held');
   let turn = 0;
-  const read = async (path: string) => (await call(nodes[turn++ % nodes.length] ?? '', path, token)).data;
+  const read = async (path: string) =>
+    (await callPlain(nodes[turn++ % nodes.length] ?? '', path, token)).data;
   for (const node of nodes)
     await until(
       () => `${node} serves:\n${sample.log}`,
-      () => call(node, 'kv?list=true', token).catch(() => undefined),
+      () => callPlain(node, 'kv?list=true', token).catch(() => undefined),
     );
   const names = await read('kv?list=true');
   const found: Record<string, string> = {};

@@ -7,14 +7,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { portOwner } from '../../../server/src/process/port-owner.ts';
-import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { type AnyJson, callPlain } from '../../../tools/cluster/api.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { ExitWatch } from '../../../tools/cluster/exit-watch.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needEtcd } from '../../../tools/need.ts';
-import type { Cleanup } from '../site.ts';
 
 /** Starts the plugin of this checkout. The catalog has the checksum of another script, which runs this one. */
 export const PLUGIN_STARTER = 'start-plugin';
@@ -89,7 +89,7 @@ export class Sample {
     this.#servers = [...this.#servers, { name, server, watch: new ExitWatch(server, name, () => this.log) }];
     await until(`${name} answers`, async () => {
       assert.equal(server.exitCode, null, `${name} ended:\n${this.log}`);
-      return call(address, 'sys/init').catch(() => undefined);
+      return callPlain(address, 'sys/init').catch(() => undefined);
     });
     return address;
   }
@@ -122,24 +122,6 @@ export class Sample {
   }
 }
 
-/** Rejects unless the status is 2xx. */
-export async function call(
-  address: string,
-  path: string,
-  token = '',
-  method = 'GET',
-  body?: unknown,
-): Promise<AnyJson> {
-  const answer = await fetch(`${address}/v1/${path}`, {
-    method,
-    headers: token === '' ? {} : { 'x-vault-token': token },
-    ...(body !== undefined && { body: JSON.stringify(body) }),
-  });
-  const text = await answer.text();
-  assert.ok(answer.ok, `${method} ${path}: ${answer.status} ${text}`);
-  return text === '' ? {} : JSON.parse(text);
-}
-
 /** Waits until a DR secondary streams, and has the Merkle root of its primary. */
 export async function follows(primary: string, secondary: string): Promise<void> {
   let seen: AnyJson;
@@ -154,13 +136,13 @@ export async function follows(primary: string, secondary: string): Promise<void>
 }
 
 export async function drStatus(address: string): Promise<AnyJson> {
-  return (await call(address, 'sys/replication/dr/status')).data;
+  return (await callPlain(address, 'sys/replication/dr/status')).data;
 }
 
 /** Returns a token that a DR secondary accepts. */
 export async function operatorToken(primary: string, root: string): Promise<string> {
   const body = { type: 'batch', policies: ['operator'], ttl: '2h' };
-  return (await call(primary, 'auth/token/create-orphan', root, 'PUT', body)).auth.client_token;
+  return (await callPlain(primary, 'auth/token/create-orphan', root, 'PUT', body)).auth.client_token;
 }
 
 function configOf(name: string, port: number): string {

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { type AnyJson, callPlain } from '../../../tools/cluster/api.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { Random } from '../../chaos/random.ts';
 import { Relay } from '../../chaos/relay.ts';
 import { withClockOf } from '../../chaos/tool-launch.ts';
 import { exportRequest } from '../export-steps.ts';
-import { call, drStatus, follows, operatorToken, PLUGIN_STARTER, type Sample } from './sample.ts';
+import { drStatus, follows, operatorToken, PLUGIN_STARTER, type Sample } from './sample.ts';
 
 const DR = 'sys/replication/dr';
 const PORTS = { a: 28_200, b: 28_210 } as const;
@@ -82,7 +82,7 @@ export async function writeExported(sample: Sample, launch: Launch): Promise<voi
   const held = { ...(await fill(pair)), reads: await pair.readAll(READS) };
   await pair.replicate();
   const { nonce } = (await pair.write('sys/export', await exportRequest())).data;
-  await call(pair.a, 'sys/export/update', '', 'PUT', { nonce, key: pair.key });
+  await callPlain(pair.a, 'sys/export/update', '', 'PUT', { nonce, key: pair.key });
   await pair.write('sys/export/start', { nonce });
   await until('the data is read', async () => (await pair.read('sys/export')).state !== 'exporting');
   const headers = { 'x-vault-token': pair.root };
@@ -109,14 +109,14 @@ export async function writeAssumedRenewals(sample: Sample, launch: Launch): Prom
   await Promise.all([pair.start('a'), pair.start('b')]);
   await follows(pair.a, pair.b);
   await pair.write(`${DR}/auto-failover`, { mode: 'on', delay: '10s' });
-  await until('the pair is armed', async () => (await call(pair.b, `${DR}/auto-failover`)).data.armed);
+  await until('the pair is armed', async () => (await callPlain(pair.b, `${DR}/auto-failover`)).data.armed);
   await sample.stop('SIGKILL', 'a');
   pair.primary = 'b';
   await until('b has taken over', async () => {
     const reports = await pair.read(`${DR}/reports`).catch(() => undefined);
     return reports?.reports[0]?.state === 'done';
   });
-  const { expire_time, ttl } = (await call(pair.b, 'auth/token/lookup-self', tokens.renewable)).data;
+  const { expire_time, ttl } = (await callPlain(pair.b, 'auth/token/lookup-self', tokens.renewable)).data;
   assert.ok(ttl > 3000, 'a renewal is assumed');
   const settings = await pair.read(`${DR}/auto-failover`);
   await pair.close({ tokens, expire_time, settings, time: Date.now() });
@@ -153,9 +153,9 @@ async function failOver(pair: Pair): Promise<object> {
   await pair.sample.stop('SIGKILL', 'a');
 
   await pair.start('b');
-  await call(pair.b, `${DR}/failover`, '', 'PUT', { dr_operation_token: pair.operator });
+  await callPlain(pair.b, `${DR}/failover`, '', 'PUT', { dr_operation_token: pair.operator });
   pair.primary = 'b';
-  await call(pair.b, 'auth/token/lookup-self', revoked.token);
+  await callPlain(pair.b, 'auth/token/lookup-self', revoked.token);
   backups.push(await backUp(pair, 'after the failover'));
   const reads = await pair.readAll([...READS, ...PLUGIN_READS, `${DR}/backup/config/main`]);
   return { ...held, revoked, drill, backups, lostCiphertext, reads };
@@ -206,9 +206,9 @@ async function encrypt(pair: Pair, key: string): Promise<string> {
 }
 
 async function runDrill({ b, operator }: Pair): Promise<AnyJson> {
-  const { id } = (await call(b, `${DR}/drill/start`, '', 'PUT', { dr_operation_token: operator })).data;
+  const { id } = (await callPlain(b, `${DR}/drill/start`, '', 'PUT', { dr_operation_token: operator })).data;
   const { data } = await until('the drill has ended', () =>
-    call(b, `${DR}/drill/record/${id}`, operator).catch(() => undefined),
+    callPlain(b, `${DR}/drill/record/${id}`, operator).catch(() => undefined),
   );
   assert.equal(data.record.passed, true, JSON.stringify(data));
   return data;
@@ -253,7 +253,7 @@ class Pair {
 
   async start(name: 'a' | 'b'): Promise<void> {
     this[name] = await this.sample.start(name, this.#launch);
-    if (this.key !== '') await call(this[name], 'sys/unseal', '', 'PUT', { key: this.key });
+    if (this.key !== '') await callPlain(this[name], 'sys/unseal', '', 'PUT', { key: this.key });
   }
 
   /** Makes `b` the DR secondary. */
@@ -263,7 +263,9 @@ class Pair {
     await this.write(`${DR}/primary/enable`);
     this.operator = await operatorToken(this.a, this.root);
     const [, root] = await initialize(this.b);
-    await call(this.b, `${DR}/secondary/enable`, root, 'PUT', { token: await this.#activationToken('b') });
+    await callPlain(this.b, `${DR}/secondary/enable`, root, 'PUT', {
+      token: await this.#activationToken('b'),
+    });
     await follows(this.a, this.b);
   }
 
@@ -272,15 +274,15 @@ class Pair {
     await this.start('a');
     await until('a is fenced', async () => (await drStatus(this.a)).fenced ?? undefined);
     const body = { dr_operation_token: this.operator, token: await this.#activationToken('a') };
-    await call(this.a, `${DR}/follow`, '', 'PUT', body);
+    await callPlain(this.a, `${DR}/follow`, '', 'PUT', body);
   }
 
   write(path: string, body: object = {}): Promise<AnyJson> {
-    return call(this[this.primary], path, this.root, 'PUT', body);
+    return callPlain(this[this.primary], path, this.root, 'PUT', body);
   }
 
   async read(path: string): Promise<AnyJson> {
-    return (await call(this[this.primary], path, this.root)).data;
+    return (await callPlain(this[this.primary], path, this.root)).data;
   }
 
   async readAll(paths: readonly string[]): Promise<object> {
@@ -300,10 +302,10 @@ class Pair {
 
 /** Returns the only key share, and the root token. */
 async function initialize(address: string): Promise<readonly [string, string]> {
-  const { keys, root_token } = await call(address, 'sys/init', '', 'PUT', {
+  const { keys, root_token } = await callPlain(address, 'sys/init', '', 'PUT', {
     secret_shares: 1,
     secret_threshold: 1,
   });
-  await call(address, 'sys/unseal', '', 'PUT', { key: keys[0] });
+  await callPlain(address, 'sys/unseal', '', 'PUT', { key: keys[0] });
   return [keys[0], root_token];
 }

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { callPlain } from '../../../tools/cluster/api.ts';
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { voterCount } from '../../../tools/cluster/raft.ts';
 import { needEtcd } from '../../../tools/need.ts';
-import { staticSeal } from '../site.ts';
-import { call, type Sample } from './sample.ts';
+import type { Sample } from './sample.ts';
 
 export async function writeRaft(sample: Sample, launch: Launch, seal: 'shamir' | 'static'): Promise<void> {
   const stanza = seal === 'static' ? staticSeal() : '';
@@ -20,11 +21,11 @@ export async function writeRaft(sample: Sample, launch: Launch, seal: 'shamir' |
     start('n3', 28_240),
   ]);
   const kind = seal === 'static' ? 'recovery' : 'secret';
-  const { keys, root_token: root } = await call(first, 'sys/init', '', 'PUT', {
+  const { keys, root_token: root } = await callPlain(first, 'sys/init', '', 'PUT', {
     [`${kind}_shares`]: 1,
     [`${kind}_threshold`]: 1,
   });
-  const write = (path: string, body = {}, address = first) => call(address, path, root, 'PUT', body);
+  const write = (path: string, body = {}, address = first) => callPlain(address, path, root, 'PUT', body);
   const secrets: Record<string, string> = {};
   const fill = async (from: number, value: string) => {
     for (let n = from; n < from + 15; n++) {
@@ -42,15 +43,15 @@ export async function writeRaft(sample: Sample, launch: Launch, seal: 'shamir' |
   }
   await until(
     'all vote',
-    async () => voterCount(await call(first, 'sys/storage/raft/configuration', root)) === 3,
+    async () => voterCount(await callPlain(first, 'sys/storage/raft/configuration', root)) === 3,
   );
   await fill(10, 'before the rotation');
   await write('sys/rotate');
   await fill(20, 'after the rotation');
-  await call(first, 'kv/0', root, 'DELETE');
+  await callPlain(first, 'kv/0', root, 'DELETE');
   delete secrets[0];
   const token = (await write('auth/token/create')).auth.client_token;
-  assert.equal((await call(first, 'sys/leader')).is_self, true, 'the first node stayed active');
+  assert.equal((await callPlain(first, 'sys/leader')).is_self, true, 'the first node stayed active');
   await sample.stop();
   writeFileSync(join(sample.folder, 'held.json'), JSON.stringify({ keys, token, secrets }));
 }

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
+import { type Answer, jsonLines } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { needRoot } from '../../../tools/need.ts';
 import { type Client, connectClients, metricsOf, startWithWorkers } from './server.ts';
@@ -68,11 +68,7 @@ async function audited(t: TestContext, diskMib: number, extraConfig = '') {
         return false;
       }
     });
-  const entries = async (): Promise<readonly AnyJson[]> =>
-    (await text())
-      .trimEnd()
-      .split('\n')
-      .map((line) => JSON.parse(line));
+  const entries = async () => jsonLines(await text());
   const typesOf = async (answers: readonly Answer[]) => {
     const all = await entries();
     const of = ({ json }: Answer) => all.filter(({ request }) => request.id === json.request_id);

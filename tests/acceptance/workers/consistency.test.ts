@@ -116,7 +116,7 @@ test('a rate limit counts the requests of all workers', async () => {
 test('failed logins on different workers add up to a lockout', async () => {
   await site.must('POST', 'sys/auth/approle', { type: 'approle' });
   await site.must('POST', 'auth/approle/role/app', { token_policies: 'reader' });
-  const { role_id } = (await site.must('GET', 'auth/approle/role/app/role-id')).data;
+  const { role_id } = await site.read('auth/approle/role/app/role-id');
   const { secret_id } = (await site.must('POST', 'auth/approle/role/app/secret-id')).data;
   assert.deepEqual(await statusesOf('POST', 'auth/approle/login', { role_id, secret_id }, ''), [200]);
   for (let turn = 0; turn < 3; turn++) {

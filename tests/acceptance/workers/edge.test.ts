@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request } from 'node:https';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
@@ -15,10 +14,10 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { subscriberAt } from '../../../server/src/http/testing/events.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { get, put } from '../site.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { auditLines, connectClients, startWithWorkers } from './server.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-socket-'));
+const folder = scratchFolder({ after }, 'holdfast-socket-');
 const socketPath = join(folder, 'api');
 const statsd = createSocket('udp4').bind(0, '127.0.0.1');
 await once(statsd, 'listening');
@@ -26,10 +25,7 @@ let pushed = '';
 statsd.on('message', (packet) => {
   pushed += packet;
 });
-after(() => {
-  statsd.close();
-  rmSync(folder, { recursive: true });
-});
+after(() => statsd.close());
 
 const site = await startWithWorkers(
   { after },
@@ -47,7 +43,7 @@ const site = await startWithWorkers(
 const { node } = site;
 const ca = readFileSync(node.tls.caFile);
 const headers = { 'x-vault-token': site.rootToken };
-await put(site, 'a', 1);
+await site.put('a', 1);
 
 /** One request on a new connection. */
 async function overTls(options: ConnectionOptions, path = 'secret/data/a', body = '') {
@@ -139,22 +135,22 @@ test('statsd gets each measurement of a worker once', async () => {
 
 test('large bodies, snapshots and the web interface pass through a worker', async () => {
   const large = crypto.getRandomValues(Buffer.alloc(60_000)).toString('hex').repeat(7);
-  assert.equal((await put(site, 'large', large)).status, 200);
+  assert.equal((await site.put('large', large)).status, 200);
   const snapshot = await buffer(await streamed('GET', 'sys/storage/raft/snapshot'));
-  await put(site, 'large', 'changed');
+  await site.put('large', 'changed');
   const loaded = await streamed('POST', 'sys/storage/raft/snapshot-load', [snapshot]);
   const id = JSON.parse(await text(loaded)).data.snapshot_id;
-  assert.equal(await get(site, `large?read_snapshot_id=${id}`), large);
+  assert.equal(await site.get(`large?read_snapshot_id=${id}`), large);
   await site.must('RECOVER', `secret/data/large?recover_snapshot_id=${id}`);
-  assert.equal(await get(site, 'large'), large);
-  await put(site, 'large', 'changed');
+  assert.equal(await site.get('large'), large);
+  await site.put('large', 'changed');
   const restored = await streamed('POST', 'sys/storage/raft/snapshot', [
     snapshot.subarray(0, 999),
     snapshot.subarray(999),
   ]);
   assert.equal(restored.resume().statusCode, 204);
-  assert.equal(await until('the restore', () => get(site, 'large').catch(() => undefined)), large);
-  assert.equal((await site.call('GET', '/ui/')).status, 200);
+  assert.equal(await until('the restore', () => site.get('large').catch(() => undefined)), large);
+  assert.equal(await site.statusOf('/ui/'), 200);
 });
 
 const subscribe = (token = site.rootToken) =>
@@ -167,7 +163,7 @@ test('subscribers on the workers get every write in order', async () => {
   await assert.rejects(subscribe('wrong'), /403/);
   const subscribers = await Promise.all([subscribe(), subscribe(), subscribe()]);
   const names = ['one', 'two', 'three'];
-  for (const name of names) await put(site, name, 1);
+  for (const name of names) await site.put(name, 1);
   for (const { socket, messages } of subscribers) {
     while (messages.length < names.length) await once(socket, 'message');
     assert.deepEqual(

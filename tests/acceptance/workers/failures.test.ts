@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
-import { get } from '../site.ts';
 import { auditLines, connectClients, metricsOf, startWithWorkers, WORKERS } from './server.ts';
 
 const site = await startWithWorkers({ after });
@@ -70,5 +69,5 @@ test('a worker that hangs is replaced, and its clients are disconnected', async 
   });
   await replaced(2);
   assert.match(readFileSync(site.node.logFile, 'utf8'), /it stopped responding/);
-  assert.equal(await get(site, 'k0'), 'k0');
+  assert.equal(await site.get('k0'), 'k0');
 });

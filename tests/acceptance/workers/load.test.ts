@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
-import { Agent } from 'node:https';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { planWorkers, thisMachine } from '../../../server/src/workers/plan.ts';
+import { keptAlive } from '../../../tools/cluster/api.ts';
+import type { Cleanup, Site } from '../../../tools/cluster/builder.ts';
+import { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { type Cleanup, get, put, type Site } from '../site.ts';
 import { metricsOf, startPreloaded, startWithWorkers } from './server.ts';
 
 /** Saturates a server with the default number of workers on `host`, until `isDone`. */
@@ -15,25 +16,16 @@ async function underLoad(t: Cleanup, host: string, isDone: (site: Site) => Promi
   assert.ok(planWorkers(undefined, thisMachine()).workersMax > 0, 'this test needs two cores and 768 MiB');
   const site = await startPreloaded(t, host, { launch: { env: { HOLDFAST_REQUEST_WORKERS: '' } } });
   // Hashing this secret for the audit log costs the server more than reading it costs a client.
-  await put(
-    site,
+  await site.put(
     'a',
     Array.from({ length: 500 }, (_, at) => `value ${at}`),
   );
   assert.deepEqual((await metricsOf(site)).values('vault_core_worker_running'), []);
-  const agent = new Agent({ ca: readFileSync(site.node.tls.caFile), keepAlive: true });
+  const agent = keptAlive(site.node.tls.caFile);
   t.after(async () => agent.destroy());
-  let hasEnded = false;
-  const clients = Array.from({ length: 16 }, async () => {
-    while (!hasEnded) await site.must('GET', 'secret/data/a', undefined, { agent });
-  });
-  const watching = until(`the load on ${host} has its effect`, () => isDone(site));
-  await Promise.all([
-    ...clients,
-    watching.finally(() => {
-      hasEnded = true;
-    }),
-  ]);
+  const load = new Load(t).repeat(() => site.must('GET', 'secret/data/a', undefined, { agent }), 16);
+  await until(`the load on ${host} has its effect`, () => load.isStopped || isDone(site));
+  await load.stop();
   return site;
 }
 
@@ -54,8 +46,8 @@ test('by default no worker starts while other processes take the cores', async (
 
 test('the main thread serves while the workers of a setting are slow to start', async (t) => {
   const site = await startPreloaded(t, 'slow-start.ts');
-  await put(site, 'a', 1);
-  assert.equal(await get(site, 'a'), 1);
+  await site.put('a', 1);
+  assert.equal(await site.get('a'), 1);
   assert.doesNotMatch(readFileSync(site.node.logFile, 'utf8'), /request worker started|stopped responding/);
 });
 
@@ -67,8 +59,8 @@ test('silent connections on all threads keep no client out, and leave descriptor
     t.after(() => socket.destroy());
     await once(socket, 'connect');
   }
-  assert.equal((await put(site, 'a', 1)).status, 200);
-  assert.equal(await get(site, 'a'), 1);
+  assert.equal((await site.put('a', 1)).status, 200);
+  assert.equal(await site.get('a'), 1);
   assert.ok((await metricsOf(site)).sum('vault_core_worker_connections') > 0);
   assert.ok(readdirSync(`/proc/${site.node.pid}/fd`).length < FILES - 48);
 });

@@ -4,10 +4,10 @@ import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { HARDENING_FLAGS } from '../../../server/src/process/hardening.ts';
 import { V8_FLAGS } from '../../../server/src/process/v8-flags.ts';
-import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
+import { type Answer, type AnyJson, jsonLines } from '../../../tools/cluster/api.ts';
+import { type Cleanup, type Site, type SiteOptions, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
-import { type Cleanup, type Site, type SiteOptions, startSite } from '../site.ts';
 
 export const WORKERS = 2;
 
@@ -40,8 +40,8 @@ export async function startPreloaded(t: Cleanup, preload: string, options: SiteO
       env: { HOLDFAST_REQUEST_WORKERS: String(WORKERS), ...options.launch?.env },
     },
   });
-  await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await site.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: auditFile(site) } });
+  await site.mountSecrets();
+  await site.auditToFile(auditFile(site));
   return site;
 }
 
@@ -82,8 +82,5 @@ function auditFile(site: Site): string {
 /** Throws when a line is torn or mixed with another. */
 export function auditLines(site: Site): readonly AnyJson[] {
   const text = readFileSync(auditFile(site), 'utf8');
-  return text
-    .slice(0, text.lastIndexOf('\n'))
-    .split('\n')
-    .map((line) => JSON.parse(line));
+  return jsonLines(text.slice(0, text.lastIndexOf('\n')));
 }

@@ -1,8 +1,8 @@
 /** The clients of one run, at every node: some share registers, others write keys and tokens of their own. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import type { Load } from '../../../tools/cluster/load.ts';
-import { until } from '../../../tools/cluster/node.ts';
-import type { Site } from '../../acceptance/site.ts';
+import { until, untilNone } from '../../../tools/cluster/node.ts';
 import type { History } from '../history.ts';
 import { startLoad } from '../load.ts';
 import { Random } from '../random.ts';
@@ -45,11 +45,8 @@ export class Clients {
   /** Waits until each of `nodes` has acknowledged further writes. */
   async write(nodes: readonly string[]): Promise<void> {
     this.#written.clear();
-    const idle = () => nodes.filter((name) => (this.#written.get(name) ?? 0) < WRITES);
-    await until(
-      () => `writes through ${idle().join(', ')}`,
-      async () => idle().length === 0,
-    );
+    const isIdle = (name: string) => (this.#written.get(name) ?? 0) < WRITES;
+    await untilNone('nodes without new writes', async () => nodes.filter(isIdle));
   }
 
   /** Waits for the last responses, then reads the registers through every node. */

@@ -1,7 +1,8 @@
 /** Three nodes, each on a host of its own, whatever their storage. */
+
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { unseal } from '../../acceptance/nodes/cluster.ts';
-import type { Site } from '../../acceptance/site.ts';
+import { unseal } from '../../acceptance/nodes/handover.ts';
 import type { Lan } from '../namespaces.ts';
 import { type Wire, wireTo } from '../wire.ts';
 import type { World } from '../world.ts';

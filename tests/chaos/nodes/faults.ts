@@ -1,6 +1,6 @@
 /** The faults that any cluster can have, and what the faults of one storage are built from. */
 
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { type Cluster, type Machine, NODE_HOSTS, type Role } from './cluster.ts';
 
 type Repair = () => Promise<void> | void;

@@ -1,9 +1,9 @@
 /** Three nodes, a PostgreSQL and its synchronous replica, each on a host of its own. */
 
 import { PostgresqlServer, type ServerHost } from '../../../server/src/storage/testing/postgresql-server.ts';
+import { initialize, type Site } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { initialize, startNode } from '../../acceptance/nodes/cluster.ts';
-import type { Site } from '../../acceptance/site.ts';
+import { startNode } from '../../../tools/cluster/postgresql.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
 import { Cluster, type Machine, NODE_HOSTS } from './cluster.ts';
@@ -40,13 +40,7 @@ export class PostgresqlCluster extends Cluster {
     // The address names both servers, and leaves all else to the defaults.
     const url = server.url().replace(/\/\w+$/, `,${replica.server.address}:${replica.server.port}$&`);
     const sites = await Promise.all(
-      NODE_HOSTS.map((name) =>
-        startNode(world, name, url, {
-          ...world.settings,
-          host: lan.address(name),
-          launch: { prefix: lan.enter(name) },
-        }),
-      ),
+      NODE_HOSTS.map((name) => startNode(world, name, url, { ...world.settings, ...lan.nodeOn(name) })),
     );
     await initialize(sites);
     return new PostgresqlCluster(world, lan, sites, database, replica);

@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { type Image, powerCut } from '../../proof/crash/disk.ts';
 import { filesIn, Tracer } from '../../proof/crash/traced.ts';
 import { seededRandom } from '../../proof/fuzz/mutate.ts';

@@ -1,10 +1,9 @@
 /** Three nodes with Raft storage, each on a host and a small disk of its own. */
 import { readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { type Site, startRaftCluster } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { familyOf } from '../../../tools/processes.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import type { Site } from '../../acceptance/site.ts';
 import type { Lan } from '../namespaces.ts';
 import { smallDisk } from '../small-disk.ts';
 import type { World } from '../world.ts';
@@ -18,15 +17,9 @@ export class RaftCluster extends Cluster {
     const node = (at: number) => {
       const name = NODE_HOSTS[at] ?? '';
       const dataFolder = smallDisk(world, name, DISK_MIB);
-      return {
-        ...world.settings,
-        name,
-        dataFolder,
-        host: lan.address(name),
-        launch: { prefix: lan.enter(name) },
-      };
+      return { ...world.settings, ...lan.nodeOn(name), name, dataFolder };
     };
-    const { sites } = await startRaftCluster(world, 'raft', NODE_HOSTS.length, { etcd, node });
+    const { servers: sites } = await startRaftCluster(world, 'raft', NODE_HOSTS.length, { etcd, node });
     return new RaftCluster(world, lan, sites);
   }
 

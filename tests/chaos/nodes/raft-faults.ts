@@ -1,5 +1,5 @@
 /** The faults of a cluster with Raft storage. */
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { empty, fill } from '../small-disk.ts';
 import { NODE_HOSTS, type Role } from './cluster.ts';
 import { type Fault, injections, kill, ofNode, ofSite, pause } from './faults.ts';

@@ -7,9 +7,10 @@
  */
 
 import { watchCpu } from '../../../bench/rig/usage.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { type Nodes, startNodes } from '../../acceptance/nodes/cluster.ts';
-import type { Site } from '../../acceptance/site.ts';
+import { startPostgresqlCluster } from '../../../tools/cluster/postgresql.ts';
 import { Wire } from '../wire.ts';
 import { World } from '../world.ts';
 
@@ -34,28 +35,28 @@ async function read(sites: readonly Site[]): Promise<void> {
 }
 
 /** µs a read. */
-async function turn(nodes: Nodes, through: 'active node' | 'standbys'): Promise<string> {
-  const active = await nodes.active();
-  const standbys = nodes.sites.filter((site) => site !== active && site.node.running);
+async function turn(nodes: Cluster, through: 'active node' | 'standbys'): Promise<string> {
+  const active = await nodes.serving();
+  const standbys = nodes.servers.filter((site) => site !== active && site.node.running);
   const payers = Object.entries({
     'active node': [active.node.pid],
     standbys: standbys.map(({ node }) => node.pid),
   }).map(([name, pids]) => ({ name, spent: watchCpu(...pids.filter((pid) => pid !== undefined)) }));
   await read(through === 'standbys' ? standbys : [active]);
-  if ((await nodes.active()) !== active) return 'another node took over: this turn does not count';
+  if ((await nodes.serving()) !== active) return 'another node took over: this turn does not count';
   const costs = payers.map(({ name, spent }) => `${name} ${Math.round(spent(READS))} µs`);
   return `${standbys.length + 1} nodes, clients at the ${through}: ${costs.join(', ')}`;
 }
 
 const world = new World(1);
 try {
-  const nodes = await startNodes(world, 3);
-  const active = await nodes.active();
+  const nodes = await startPostgresqlCluster(world, 3);
+  const active = await nodes.serving();
   for (let key = 0; key < KEYS; key++)
     await active.must('POST', `secret/data/${key}`, { data: { value: 'x'.repeat(300) } });
   // Warms all nodes up.
   await turn(nodes, 'standbys');
-  for (const leaving of nodes.sites.filter((site) => site !== active)) {
+  for (const leaving of nodes.servers.filter((site) => site !== active)) {
     for (let at = 0; at < TURNS; at++) {
       console.log(await turn(nodes, 'active node'));
       console.log(await turn(nodes, 'standbys'));

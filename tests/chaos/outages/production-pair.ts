@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { DR, startSite, transitSeal } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
@@ -10,8 +11,6 @@ import { type Deployment, startProduction } from '../../../tools/cluster/product
 import { settled } from '../../../tools/cluster/settled.ts';
 import { insist, type Site } from '../../../tools/cluster/site.ts';
 import { needEtcd, needPrograms } from '../../../tools/need.ts';
-import { startSite, transitSeal } from '../../acceptance/site.ts';
-import { DR } from '../../acceptance/switchover-load.ts';
 import { CLIENTS } from '../inside.ts';
 import type { Lan } from '../namespaces.ts';
 import { Wan } from '../wan.ts';
@@ -233,8 +232,7 @@ async function startThirdSite(world: World, lan: Lan) {
   const service = await startSite(world, KEY_HOST, {
     storage: 'inmem',
     authority: tls.authority,
-    host: lan.address(KEY_HOST),
-    launch: { prefix: lan.enter(KEY_HOST) },
+    ...lan.nodeOn(KEY_HOST),
   });
   const tokenFile = join(folder, 'token');
   writeFileSync(tokenFile, service.rootToken);

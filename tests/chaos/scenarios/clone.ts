@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { LAST_RUN_FILE } from '../../../server/src/raft/last-run.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { promote, put } from '../../acceptance/site.ts';
-import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
+import { Broken, checkBoth, checkNothingLost } from '../check.ts';
 import { fenced } from '../failover-steps.ts';
 import type { History } from '../history.ts';
 import { startLoad } from '../load.ts';
@@ -14,7 +13,7 @@ import type { Scenario } from '../scenario.ts';
 import type { RelayedSite, World } from '../world.ts';
 
 async function write(world: World, place: RelayedSite, history: History, name: string): Promise<void> {
-  const load = startLoad(world, place, history, world.seed, { name, clients: 2, tokens: 0.1 });
+  const load = startLoad(world, place, history, world.seed, { name, tokens: 0.1 });
   await load.reach(20);
   await load.stop();
 }
@@ -51,12 +50,12 @@ export const rollbackPrimaryScenario: Scenario = {
     a.links.refusing = true;
     a.links.reset();
     await a.site.resume();
-    for (let i = 0; i < alone; i++) await put(a.site, `alone-${world.seed}/${i}`, i);
+    for (let i = 0; i < alone; i++) await a.site.put(`alone-${world.seed}/${i}`, i);
     a.links.heal();
     await fenced(a);
-    const late = await put(a.site, 'late', 1);
-    if (late.status !== 503) assertNoComplaints([`a fenced primary answered ${late.status}`]);
-    await promote(b.site);
+    const late = await a.site.put('late', 1);
+    if (late.status !== 503) throw new Broken(`a fenced primary answered ${late.status}`);
+    await b.site.promote();
     await checkNothingLost(world, b.site, history);
     world.tally.cycles += 1;
     return `rolled back, wrote ${alone} alone, fenced by its standby`;
@@ -110,12 +109,11 @@ export const cloneSecondaryScenario: Scenario = {
     await b.site.resume();
     await settled(a.site, b.site);
     await twin.site.resume();
-    const load = startLoad(world, a, history, world.seed, { name: `twins-${world.seed}`, clients: 2 });
+    const load = startLoad(world, a, history, world.seed, { name: `twins-${world.seed}` });
     await load.reach(30);
     await until('the twin is refused', async () => (await twin.site.drStatus()).last_error !== undefined);
     await load.stop();
-    if (load.failed > 0)
-      assertNoComplaints([`${load.failed} writes failed because the secondary runs twice`]);
+    if (load.failed > 0) throw new Broken(`${load.failed} writes failed because the secondary runs twice`);
     await settled(a.site, b.site);
     // When the first is gone the twin may take its place.
     await b.site.node.stop('SIGKILL');
@@ -146,7 +144,7 @@ export const clonePrimaryScenario: Scenario = {
     await settled(a.site, b.site);
     const more = world.random.pick([0, 200]);
     const other = world.history();
-    const load = startLoad(world, twin, other, world.seed, { name: `twin-${world.seed}`, clients: 2 });
+    const load = startLoad(world, twin, other, world.seed, { name: `twin-${world.seed}` });
     await load.reach(5 + more);
     await load.stop();
     // The route to the primary now ends at the twin.

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { follow, type Site } from '../../../tools/cluster/builder.ts';
 import { type Launch, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { follow, put, type Site } from '../../acceptance/site.ts';
 import { checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
 import { startLoad } from '../load.ts';
@@ -41,12 +41,12 @@ async function upgradeFrom(world: World, release: string): Promise<string> {
   const old = { program };
   const a = await world.addSite('a', { launch: old, dataFolder: smallDisk(world, 'disk', DISK_MIB) });
   const b = await world.addSite('b', { launch: old });
-  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.site.mountSecrets();
   await follow(a.site, b.site);
   const history = world.history();
   for (let i = 0; i < LARGE_SECRETS; i++) {
     const [subject, value] = [`large/${i}`, `${i}`.padEnd(300_000, 'x')];
-    assert.equal((await put(a.site, subject, value)).status, 200);
+    assert.equal((await a.site.put(subject, value)).status, 200);
     history.add({ kind: 'put', subject, value, place: 'a', outcome: 'acknowledged' });
   }
   const serve = async (launch: Launch) => {

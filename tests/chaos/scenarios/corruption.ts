@@ -1,9 +1,9 @@
 /** C8: bit rot and truncated or missing files, on either side, while the server is running or stopped (R6). */
 import { cpSync, rmSync } from 'node:fs';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { promote, type Site } from '../../acceptance/site.ts';
 import { assertNoComplaints, Broken, checkBoth, checkNothingLost } from '../check.ts';
 import { type Damage, damage, type FileKind } from '../damage.ts';
 import type { History } from '../history.ts';
@@ -132,7 +132,7 @@ export const rotPrimaryScenario: Scenario = {
       cpSync(clean, dataFolder, { recursive: true });
     }
     assertNoComplaints(complaints);
-    await promote(b.site);
+    await b.site.promote();
     await checkNothingLost(world, b.site, history);
     return `${JSON.stringify(seen)}; the standby has everything`;
   },
@@ -214,7 +214,7 @@ async function secondaryOutcome(
   a.links.refusing = true;
   a.links.reset();
   try {
-    await promote(b.site);
+    await b.site.promote();
   } catch {
     return 'equal root, not promoted';
   }

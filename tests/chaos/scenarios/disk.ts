@@ -1,17 +1,10 @@
 /** C5, C7: a disk that is full, slow or broken. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { activate, rejoin } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled, unsettled } from '../../../tools/cluster/settled.ts';
-import {
-  activate,
-  activationToken,
-  cancelOperationToken,
-  operationToken,
-  put,
-  rejoin,
-} from '../../acceptance/site.ts';
-import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
+import { Broken, checkBoth, checkNothingLost } from '../check.ts';
 import type { History } from '../history.ts';
 import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -72,7 +65,7 @@ async function placesOnSmallDisks(
     world.addSite('b', { dataFolder: disks.b }),
   ]);
   for (const { site } of [a, b]) site.node.mayExit = true;
-  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.site.mountSecrets();
   return { a, b };
 }
 
@@ -81,7 +74,7 @@ async function writeUntilRefused(place: RelayedSite, name: string, history: Hist
   const blob = 'x'.repeat(200_000);
   for (let i = 0; i < 400; i++) {
     const path = `${name}/${i}`;
-    const answer = await put(place.site, path, blob).catch(() => undefined);
+    const answer = await place.site.put(path, blob).catch(() => undefined);
     const outcome = answer === undefined ? 'unknown' : answer.status === 200 ? 'acknowledged' : 'unknown';
     history.add({
       kind: 'put',
@@ -92,7 +85,7 @@ async function writeUntilRefused(place: RelayedSite, name: string, history: Hist
     });
     if (answer === undefined) return 0;
     if (answer.status !== 200) {
-      if (answer.status < 500) assertNoComplaints([`a full disk was answered with ${answer.status}`]);
+      if (answer.status < 500) throw new Broken(`a full disk was answered with ${answer.status}`);
       return answer.status;
     }
   }
@@ -109,7 +102,6 @@ export const diskFullScenario: Scenario = {
     const { a, b } = await placesOnSmallDisks(world);
     const history = world.history();
     /** An attempt at a token that could not be stored stays open, as in Vault, until somebody cancels it. */
-    const cancelAttempt = (place: RelayedSite) => cancelOperationToken(place.site);
     // The second has its own keys until it has the data of the first.
     const keeper = new Supervisor([b.site.keys, a.site.keys]);
     const story: string[] = [];
@@ -135,7 +127,7 @@ export const diskFullScenario: Scenario = {
         if (now === before) await order();
         return false;
       });
-      if (strange !== undefined) assertNoComplaints([`${what}: ${place.name} became ${strange}`]);
+      if (strange !== undefined) throw new Broken(`${what}: ${place.name} became ${strange}`);
       story.push(`${what}: ${first}${keeper.restarts > restarts ? ', restarted' : ''}`);
     };
 
@@ -143,7 +135,7 @@ export const diskFullScenario: Scenario = {
       a.site.must('POST', 'sys/replication/dr/primary/enable', {}),
     );
     let tries = 0;
-    const enable = async () => activate(a.site, b.site, await activationToken(a.site, `b${tries++}`));
+    const enable = async () => activate(a.site, b.site, await a.site.activationToken(`b${tries++}`));
     await bring('enable secondary', b, 'secondary', enable);
     b.site.useKeysOf(a.site);
     await keeper.settle(a, b);
@@ -151,7 +143,7 @@ export const diskFullScenario: Scenario = {
     // Steady state: the primary runs out of space under a writer.
     fill(a.site, 20_000_000);
     const status = await writeUntilRefused(a, `full-${world.seed}`, history);
-    if (status !== 500 || !a.site.node.running) assertNoComplaints(['a full disk ended the server']);
+    if (status !== 500 || !a.site.node.running) throw new Broken('a full disk ended the server');
     await checkNothingLost(world, a.site, history);
     // Others take the rest of the disk, and the server has to start there.
     for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
@@ -159,12 +151,11 @@ export const diskFullScenario: Scenario = {
       fill(a.site, 0);
       await a.site.resume();
       await checkNothingLost(world, a.site, history);
-      const late = await put(a.site, 'late', 1);
-      if (late.status !== 500)
-        assertNoComplaints([`a write to a full disk was answered with ${late.status}`]);
+      const late = await a.site.put('late', 1);
+      if (late.status !== 500) throw new Broken(`a write to a full disk was answered with ${late.status}`);
     }
     empty(a.site);
-    await until('writes resume', async () => (await put(a.site, 'late', 2)).status === 200);
+    await until('writes resume', async () => (await a.site.put('late', 2)).status === 200);
     await keeper.settle(a, b);
     world.tally.cycles += 1;
     story.push(`steady state: answered ${status}`);
@@ -172,22 +163,21 @@ export const diskFullScenario: Scenario = {
 
     // The secondary runs out of space: the primary goes on.
     fill(b.site, 1_000_000);
-    const load = startLoad(world, a, history, world.seed, { name: `load-${world.seed}`, clients: 2 });
+    const load = startLoad(world, a, history, world.seed, { name: `load-${world.seed}` });
     await load.reach(30);
-    for (let i = 0; i < 10; i++) await put(a.site, `blob-${world.seed}/${i}`, 'y'.repeat(200_000));
+    for (let i = 0; i < 10; i++) await a.site.put(`blob-${world.seed}/${i}`, 'y'.repeat(200_000));
     await load.stop();
-    if (load.failed > 0)
-      assertNoComplaints([`a full secondary made ${load.failed} writes fail on the primary`]);
+    if (load.failed > 0) throw new Broken(`a full secondary made ${load.failed} writes fail on the primary`);
     empty(b.site);
     await keeper.settle(a, b);
     world.tally.cycles += 1;
 
     await bring('demote', a, 'secondary', () => a.site.must('POST', 'sys/replication/dr/primary/demote', {}));
     await bring('promote', b, 'primary', async () => {
-      await cancelAttempt(b);
-      const dr_operation_token = await operationToken(b.site);
+      await b.site.cancelOperationToken();
+      const dr_operation_token = await b.site.operationToken();
       const path = 'sys/replication/dr/secondary/promote';
-      await b.site.must('POST', path, { dr_operation_token }, { token: '' });
+      await b.site.operate(path, dr_operation_token);
     });
     fill(a.site, 0);
     const rejoined = await rejoin(a.site, b.site, 'back').then(
@@ -199,13 +189,13 @@ export const diskFullScenario: Scenario = {
     story.push(`rejoin: ${rejoined}`);
     await keeper.until('a has rejoined', [a, b], async () => {
       if ((await a.site.drStatus()).primaries.length > 0) return true;
-      await cancelAttempt(a);
+      await a.site.cancelOperationToken();
       await rejoin(a.site, b.site, `again-${tries++}`);
       return true;
     });
     await keeper.settle(b, a);
     await checkBoth(world, b.site, a.site, history);
-    if (keeper.restarts > 0) assertNoComplaints([`a full disk ended a server ${keeper.restarts} times`]);
+    if (keeper.restarts > 0) throw new Broken(`a full disk ended a server ${keeper.restarts} times`);
     return story.join('; ');
   },
 };
@@ -231,11 +221,11 @@ export const slowDiskScenario: Scenario = {
     const load = startLoad(world, a, history, world.seed, { name: `slow-${world.seed}`, clients: 8 });
     await load.reach(60);
     await load.stop();
-    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed on a slow disk`]);
+    if (load.failed > 0) throw new Broken(`${load.failed} requests failed on a slow disk`);
     await settled(a.site, b.site);
     const syncs =
       readFileSync(join(a.site.node.folder, 'strace.log'), 'utf8').match(/INJECTED|DELAYED/g) ?? [];
-    if (syncs.length === 0) assertNoComplaints(['no sync was slowed: the fault did not happen']);
+    if (syncs.length === 0) throw new Broken('no sync was slowed: the fault did not happen');
     world.tally.cycles += syncs.length;
     await checkBoth(world, a.site, b.site, history);
     return `${syncs.length} syncs slowed`;
@@ -259,12 +249,9 @@ export const syncErrorScenario: Scenario = {
       node.mayExit = true;
       // The one that fails may already be part of the start.
       await victim.site.restart().catch(() => undefined);
-      const load = startLoad(world, a, history, world.seed + round, {
-        name: `eio-${world.seed}-${round}`,
-        clients: 2,
-      });
+      const load = startLoad(world, a, history, world.seed + round, { name: `eio-${world.seed}-${round}` });
       const code = await node.ended();
-      if (code !== 1) assertNoComplaints([`it ended with ${code} after a failed sync`]);
+      if (code !== 1) throw new Broken(`it ended with ${code} after a failed sync`);
       await load.stop();
       world.tally.cycles += 1;
       node.launch = {};

@@ -1,7 +1,7 @@
 /** Enables a DR secondary while its status is polled: every request gets a response, and the responses are consistent (R9). */
 
+import { activate } from '../../../tools/cluster/builder.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { activate, activationToken } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkEqual } from '../check.ts';
 import type { Scenario } from '../scenario.ts';
 import { Wire } from '../wire.ts';
@@ -15,12 +15,12 @@ export const watchedEnableScenario: Scenario = {
   rounds: 6,
   async run(world, rounds) {
     const a = await world.addSite('a');
-    await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+    await a.site.mountSecrets();
     const complaints: string[] = [];
     let answers = 0;
     for (let round = 0; round < rounds; round++) {
       const b = await world.addSite(`b${round}`);
-      const token = await activationToken(a.site, `b${round}`);
+      const token = await a.site.activationToken(`b${round}`);
       const wire = new Wire({ address: b.clients.address, caFile: b.site.node.tls.caFile });
       const stop = world.inBackground(async () => {
         const status = await wire.call('GET', 'sys/replication/dr/status', '');

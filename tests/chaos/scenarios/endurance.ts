@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type Site, startPair } from '../../../tools/cluster/builder.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { put, type Site, startPair } from '../../acceptance/site.ts';
 import type { Scenario } from '../scenario.ts';
 import { type Sample, slopePerHour } from '../slope.ts';
 
@@ -65,7 +65,7 @@ async function load(site: Site, seconds: number, pauseMs: number): Promise<numbe
   let written = 0;
   const client = async (number: number): Promise<void> => {
     for (let i = number; performance.now() - begun < seconds * 1000; i += CLIENTS) {
-      const answer = await put(site, `endurance/${i % PATHS}`, `${begun}-${i}`);
+      const answer = await site.put(`endurance/${i % PATHS}`, `${begun}-${i}`);
       if (answer.status !== 200) throw new Error(`a write ended with ${answer.status}: ${answer.text}`);
       written += 1;
       if (pauseMs > 0) await sleep(pauseMs);

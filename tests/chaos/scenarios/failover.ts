@@ -1,5 +1,5 @@
 /** Crash failovers: the primary dies with unreplicated WAL entries, and comes back later (R8, R13, R14). */
-import { promote, rejoin } from '../../acceptance/site.ts';
+import { rejoin } from '../../../tools/cluster/builder.ts';
 import { checkEqual, checkExactLoss, strandedSetsOf } from '../check.ts';
 import { demoteFenced, fenced } from '../failover-steps.ts';
 import { startLoad } from '../load.ts';
@@ -41,7 +41,7 @@ export const failoverScenario: Scenario = {
       await load.stop();
       primary.links.refusing = true;
       primary.links.reset();
-      await promote(standby.site);
+      await standby.site.promote();
       const { last_promotion: promotion } = await standby.site.drStatus();
       primary.links.heal();
       await primary.site.resume();

@@ -2,7 +2,6 @@
 import { connect, type Socket } from 'node:net';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { put } from '../../acceptance/site.ts';
 import { checkBoth } from '../check.ts';
 import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
@@ -48,7 +47,7 @@ export const fewFilesScenario: Scenario = {
     await a.site.restart();
     await settled(a.site, b.site);
     const history = world.history();
-    const load = startLoad(world, a, history, world.seed, { name: `files-${world.seed}`, clients: 2 });
+    const load = startLoad(world, a, history, world.seed, { name: `files-${world.seed}` });
     await load.reach(20);
     const idle = await idleConnections(world, a.site.node.apiPort, 3 * FILES);
     // Clients with open connections keep working, and so does replication.
@@ -58,7 +57,7 @@ export const fewFilesScenario: Scenario = {
     await until('records arrive at the standby', async () => (await b.site.drStatus()).last_wal > known);
     for (const socket of idle) socket.destroy();
     await until('new clients are served', async () => {
-      const answer = await put(a.site, `after/${world.seed}`, 1).catch(() => undefined);
+      const answer = await a.site.put(`after/${world.seed}`, 1).catch(() => undefined);
       return answer?.status === 200;
     });
     // A DR secondary that must reconnect also gets a descriptor.

@@ -4,8 +4,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needDescriptors } from '../../../tools/need.ts';
-import { put } from '../../acceptance/site.ts';
-import { assertNoComplaints, checkBoth, checkEqual } from '../check.ts';
+import { assertNoComplaints, Broken, checkBoth, checkEqual } from '../check.ts';
 import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import { squeezed } from '../squeeze.ts';
@@ -75,7 +74,7 @@ export const idleConnectionsScenario: Scenario = {
     needDescriptors(2 * IDLE);
     const { a, b } = await world.pair();
     const history = world.history();
-    const load = startLoad(world, a, history, world.seed, { name: `idle-${world.seed}`, clients: 2 });
+    const load = startLoad(world, a, history, world.seed, { name: `idle-${world.seed}` });
     await load.reach(20);
     const beating = pollHealth(world, a);
     const begun = performance.now();
@@ -88,7 +87,7 @@ export const idleConnectionsScenario: Scenario = {
     // The clients never close them, so the server must.
     await until(
       'a new client is served',
-      async () => (await put(a.site, `new-${world.seed}`, 1).catch(() => undefined))?.status === 200,
+      async () => (await a.site.put(`new-${world.seed}`, 1).catch(() => undefined))?.status === 200,
     );
     const served = Math.round(performance.now() - begun);
     for (const socket of sockets) socket.destroy();
@@ -103,7 +102,7 @@ export const idleConnectionsScenario: Scenario = {
     });
     await load.stop();
     if (load.failed + beats.failed > 0)
-      assertNoComplaints([`${load.failed + beats.failed} requests of others failed`]);
+      throw new Broken(`${load.failed + beats.failed} requests of others failed`);
     world.tally.cycles += IDLE;
     await checkBoth(world, a.site, b.site, history);
     return `others: p99 ${beats.p99} ms, longest ${beats.max} ms, 0 failed; a new client was served after ${served} ms`;
@@ -122,7 +121,7 @@ export const slowClientsScenario: Scenario = {
     const a = await world.addSite('a', {
       listenerConfig: '  http_read_header_timeout = "2s"\n  http_read_timeout = "4s"',
     });
-    await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+    await a.site.mountSecrets();
     const beating = pollHealth(world, a);
     const ca = readFileSync(a.site.node.tls.caFile);
     // Each client sends immediately: its header timeout starts with its own connection, while the others are still connecting.
@@ -138,7 +137,7 @@ export const slowClientsScenario: Scenario = {
       }),
     );
     const beats = await beating();
-    if (beats.failed > 0) assertNoComplaints([`${beats.failed} requests of others failed`]);
+    if (beats.failed > 0) throw new Broken(`${beats.failed} requests of others failed`);
     world.tally.cycles += slow.length;
     return `200 slow clients cut off; others: p99 ${beats.p99} ms, longest ${beats.max} ms, 0 failed`;
   },
@@ -233,7 +232,7 @@ export const memoryScenario: Scenario = {
     const blob = 'z'.repeat(900_000);
     const answers = await Promise.all(
       Array.from({ length: 60 }, (_, i) =>
-        put(a.site, `blob-${world.seed}/${i}`, blob).then(
+        a.site.put(`blob-${world.seed}/${i}`, blob).then(
           (answer) => answer.status,
           () => 0,
         ),
@@ -247,7 +246,7 @@ export const memoryScenario: Scenario = {
     await load.reach(20);
     await load.stop();
     const odd = answers.filter((status) => status !== 200 && status !== 503);
-    if (odd.length > 0) assertNoComplaints([`${odd.length} of 60 large writes were answered with ${odd[0]}`]);
+    if (odd.length > 0) throw new Broken(`${odd.length} of 60 large writes were answered with ${odd[0]}`);
     world.tally.cycles += answers.length;
     await checkBoth(world, a.site, b.site, history);
     return `60 writes of 900 kB, ${answers.filter((status) => status === 200).length} taken`;
@@ -268,7 +267,7 @@ export const processorScenario: Scenario = {
     const load = startLoad(world, a, history, world.seed, { name: `weak-${world.seed}`, clients: 4 });
     await load.reach(300);
     await load.stop();
-    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed because the secondary is slow`]);
+    if (load.failed > 0) throw new Broken(`${load.failed} requests failed because the secondary is slow`);
     world.tally.cycles += 1;
     await checkBoth(world, a.site, b.site, history);
     return 'it caught up and was promoted';

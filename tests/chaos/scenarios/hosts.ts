@@ -1,8 +1,8 @@
 /** C3 and C4 on hosts of their own: packets are dropped, lost and shaped by the kernel, not by a relay. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { follow, rejoin, type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { follow, promote, rejoin, type Site, startSite } from '../../acceptance/site.ts';
-import { assertNoComplaints, checkBoth } from '../check.ts';
+import { Broken, checkBoth } from '../check.ts';
 import { runInside } from '../inside.ts';
 import { startLoad, type Target } from '../load.ts';
 import type { Lan } from '../namespaces.ts';
@@ -35,16 +35,11 @@ const FAULTS: readonly Fault[] = [
 
 async function story(world: World, lan: Lan): Promise<string> {
   const start = async (name: string): Promise<Target> => {
-    const host = lan.address(name);
-    const site = await startSite(world, name, {
-      ...world.settings,
-      host,
-      launch: { prefix: lan.enter(name) },
-    });
-    return { name, site, clients: { address: `${host}:${site.node.apiPort}` } };
+    const site = await startSite(world, name, { ...world.settings, ...lan.nodeOn(name) });
+    return { name, site, clients: { address: `${site.node.host}:${site.node.apiPort}` } };
   };
   const [a, b] = await Promise.all([start('a'), start('b')]);
-  await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.site.mountSecrets();
   await follow(a.site, b.site);
   const history = world.history();
   const seen: string[] = [];
@@ -61,14 +56,11 @@ async function story(world: World, lan: Lan): Promise<string> {
   ];
   for (const fault of faults) {
     fault.make(lan);
-    const load = startLoad(world, a, history, world.seed, {
-      name: `host-${seen.length}`,
-      clients: 2,
-    });
+    const load = startLoad(world, a, history, world.seed, { name: `host-${seen.length}` });
     await load.reach(50);
     await sleep(1000);
     await load.stop();
-    if (load.failed > 0) assertNoComplaints([`${load.failed} writes failed (${fault.name})`]);
+    if (load.failed > 0) throw new Broken(`${load.failed} writes failed (${fault.name})`);
     lan.heal('a');
     lan.heal('b');
     const begun = performance.now();
@@ -80,7 +72,7 @@ async function story(world: World, lan: Lan): Promise<string> {
   // A switchover over a link that loses every fifth packet: slower, and nothing is lost.
   lan.lose('b', 'a', 20);
   const back = await demoteOverLossyLink(a.site, b.site);
-  await promote(b.site);
+  await b.site.promote();
   lan.heal('a');
   await rejoin(a.site, b.site, 'back');
   await checkBoth(world, b.site, a.site, history);
@@ -97,7 +89,7 @@ async function demoteOverLossyLink(primary: Site, standby: Site): Promise<number
   for (let back = 0; back < DEMOTIONS_MAX; back++) {
     await primary.must('POST', 'sys/replication/dr/primary/demote', {});
     if ((await standby.drStatus()).primary_sealed === true) return back;
-    await promote(primary);
+    await primary.promote();
     await rejoin(standby, primary, `lossy-${back}`);
   }
   throw new Error(`the secondary was behind after ${DEMOTIONS_MAX} demotions`);

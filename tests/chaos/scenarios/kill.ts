@@ -2,17 +2,8 @@
 import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
 import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
-import type { RelayedSite } from '../world.ts';
 
 const MOMENT_MS_MAX = 60;
-
-async function comeBack(places: readonly RelayedSite[]): Promise<void> {
-  await Promise.all(
-    places.map(async ({ site }) => {
-      await site.resume();
-    }),
-  );
-}
 
 export const killScenario: Scenario = {
   name: 'kill',
@@ -39,7 +30,7 @@ export const killScenario: Scenario = {
       const victims = whom === 'primary' ? [a] : whom === 'secondary' ? [b] : [a, b];
       await Promise.all(victims.map(({ site }) => site.node.stop('SIGKILL')));
       await load.stop();
-      await comeBack(victims);
+      await Promise.all(victims.map(({ site }) => site.resume()));
       tally.cycles += 1;
       const fresh = history.events.slice(checked);
       checked = history.events.length;

@@ -4,7 +4,7 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import type { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { assertNoComplaints, checkBoth } from '../check.ts';
+import { Broken, checkBoth } from '../check.ts';
 import { startLoad } from '../load.ts';
 import { atDistance } from '../relay.ts';
 import type { Scenario } from '../scenario.ts';
@@ -22,7 +22,7 @@ async function nothingArrives({ a, b, load }: Stage): Promise<void> {
   const known = await head(a);
   await load.reach(20);
   const there = await head(b);
-  if (there > known) assertNoComplaints([`a standby that nothing reaches after ${known} has ${there}`]);
+  if (there > known) throw new Broken(`a standby that nothing reaches after ${known} has ${there}`);
 }
 
 /** Waits until both sides have dropped the link. */
@@ -123,7 +123,6 @@ function partition(cuts: readonly Cut[], name: string, about: string): Scenario 
         for (const cut of cuts) {
           const load = startLoad(world, a, history, world.seed + round, {
             name: `cut-${world.seed}-${seen.length}`,
-            clients: 2,
             tokens: 0.05,
           });
           await load.reach(10);
@@ -132,7 +131,7 @@ function partition(cuts: readonly Cut[], name: string, about: string): Scenario 
           a.links.heal();
           await load.stop();
           if (load.failed > 0)
-            assertNoComplaints([`${load.failed} requests failed while the link was cut (${cut.name})`]);
+            throw new Broken(`${load.failed} requests failed while the link was cut (${cut.name})`);
           const begun = performance.now();
           await settled(a.site, b.site);
           world.tally.cycles += 1;
@@ -207,19 +206,14 @@ export const slowLinkScenario: Scenario = {
     for (const profile of profiles) {
       atDistance(a.links, profile);
       a.links.both({ bytesPerSecond: 125_000 });
-      const load = startLoad(world, a, history, world.seed, {
-        name: `slow-${world.seed}-${profile}`,
-        clients: 2,
-      });
+      const load = startLoad(world, a, history, world.seed, { name: `slow-${world.seed}-${profile}` });
       await load.reach(100);
       const [one, two] = [await a.site.drStatus(), await b.site.drStatus()];
       const shown: number = two.lag_records;
       const truth: number = one.last_wal - two.last_wal;
       // The primary was queried first, so the computed lag is a lower bound on what the DR secondary lacks at that moment.
       if (two.primary_announced_index < two.last_wal || shown < 0) {
-        assertNoComplaints([
-          `lag ${shown} shown, announced ${two.primary_announced_index}, own ${two.last_wal}`,
-        ]);
+        throw new Broken(`lag ${shown} shown, announced ${two.primary_announced_index}, own ${two.last_wal}`);
       }
       await load.stop();
       const begun = performance.now();

@@ -2,9 +2,10 @@
  * The new primary is lost while the former one rejoins over a slow link, and the former one must then serve one consistent state
  * (R57).
  */
+
+import { rejoin } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { activationToken, get, operationToken, promote, rejoin } from '../../acceptance/site.ts';
 import { assertNoComplaints, checkEqual } from '../check.ts';
 import { demoteFenced, fenced } from '../failover-steps.ts';
 import type { Scenario } from '../scenario.ts';
@@ -28,15 +29,15 @@ export const secondDisasterScenario: Scenario = {
       a.links.partition();
       await writeAll(a, `old ${round}`);
       await kill(a);
-      await promote(b.site);
+      await b.site.promote();
       await writeAll(b, `new ${round}`);
       await restartFenced(a);
 
       b.links.both({ bytesPerSecond: BYTES_PER_SECOND });
       const lostAt = b.links.happened.bytes + world.random.between(0, 1.3 * NAMES.length * SECRET_BYTES);
       await a.site.must('POST', 'sys/replication/dr/secondary/update-primary', {
-        dr_operation_token: await operationToken(a.site),
-        token: await activationToken(b.site, `a-${round}`),
+        dr_operation_token: await a.site.operationToken(),
+        token: await b.site.activationToken(`a-${round}`),
         ca_file: b.site.node.tls.caFile,
       });
       await until(
@@ -46,9 +47,9 @@ export const secondDisasterScenario: Scenario = {
       await kill(b);
       if (round % 2 === 1) await kill(a).then(() => a.site.resume());
       await until('a has left the sync', async () => (await a.site.drStatus()).role === 'secondary');
-      await promote(a.site);
+      await a.site.promote();
 
-      const values = await Promise.all(NAMES.map((name) => get(a.site, name)));
+      const values = await Promise.all(NAMES.map((name) => a.site.get(name)));
       const states = [...new Set(values.map((value) => String(value).trim()))].join(' and ');
       assertNoComplaints([`old ${round}`, `new ${round}`].includes(states) ? [] : [`a serves ${states}`]);
       if (states.startsWith('old')) interrupted += 1;

@@ -1,14 +1,7 @@
 /** C14: three operators who change roles concurrently, without coordination (R7, R9, R14). */
 
 import type { Answer, AnyJson } from '../../../tools/cluster/api.ts';
-import {
-  activationToken,
-  cancelOperationToken,
-  follow,
-  operationToken,
-  promote,
-  put,
-} from '../../acceptance/site.ts';
+import { follow } from '../../../tools/cluster/builder.ts';
 import { assertNoComplaints, checkEqual, holdingsOf, strandedPaths, strandedSetsOf } from '../check.ts';
 import { Random } from '../random.ts';
 import type { Scenario } from '../scenario.ts';
@@ -29,7 +22,7 @@ async function activation(there: RelayedSite, id: string): Promise<string> {
   return answer.json.wrap_info?.token ?? 'none';
 }
 
-const operation = (here: RelayedSite): Promise<string> => operationToken(here.site).catch(() => 'none');
+const operation = (here: RelayedSite): Promise<string> => here.site.operationToken().catch(() => 'none');
 
 const KNOWN_COMMANDS: readonly OperatorCommand[] = [
   {
@@ -118,7 +111,7 @@ async function join(
   if (mode === 'secondary') {
     // Force where it knows of a successor: the operators have agreed on this one.
     const extra = { force: role === 'replaced' };
-    const problem = await promote(primary.site, undefined, extra).then(
+    const problem = await primary.site.promote(undefined, extra).then(
       () => undefined,
       (error: unknown) => String(error),
     );
@@ -136,8 +129,8 @@ async function join(
   for (const other of places.filter((place) => place !== primary)) {
     await demoteIfPrimary(other, () => true);
     const body = {
-      dr_operation_token: await operationToken(other.site),
-      token: await activationToken(primary.site, `end-${other.name}-${performance.now()}`),
+      dr_operation_token: await other.site.operationToken(),
+      token: await primary.site.activationToken(`end-${other.name}-${performance.now()}`),
       ca_file: primary.site.node.tls.caFile,
     };
     const answer = await other.site.call('POST', 'sys/replication/dr/secondary/update-primary', body, NOBODY);
@@ -185,7 +178,7 @@ export const stormScenario: Scenario = {
       let i = 0;
       return world.inBackground(async () => {
         const path = `storm-${world.seed}/${place.name}/${i++}`;
-        const answer = await put(place.site, path, path).catch(() => undefined);
+        const answer = await place.site.put(path, path).catch(() => undefined);
         const outcome =
           answer?.status === 200 ? 'acknowledged' : answer === undefined ? 'unknown' : 'refused';
         if (outcome !== 'refused') {
@@ -221,7 +214,7 @@ export const stormScenario: Scenario = {
     let primary = places[counters.indexOf(highest)] ?? a;
     for (const place of places) {
       // An attempt that an operator abandoned must not block the next one.
-      await cancelOperationToken(place.site);
+      await place.site.cancelOperationToken();
     }
     primary = await gather(world, places, primary);
     // A cluster may have rejoined more than once: what it wrote alone is in a set of its own, wherever it is by now.

@@ -1,6 +1,6 @@
 /** Planned switchovers under load: demote, promote, rejoin. Nothing acknowledged may be lost (R11). */
-import { demoteDrained, promote, rejoin } from '../../acceptance/site.ts';
-import { assertNoComplaints, checkBoth, holdingsOf } from '../check.ts';
+import { demoteDrained, rejoin } from '../../../tools/cluster/builder.ts';
+import { assertNoComplaints, Broken, checkBoth, holdingsOf } from '../check.ts';
 import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 
@@ -25,17 +25,17 @@ export const switchoverScenario: Scenario = {
       await load.reach(world.random.between(10, 40));
       const begun = performance.now();
       await demoteDrained(primary.site, standby.site);
-      await promote(standby.site);
+      await standby.site.promote();
       gaps += performance.now() - begun;
       await load.stop();
       const { last_promotion: promotion } = await standby.site.drStatus();
       if (promotion.planned !== true || promotion.known_lost_records !== 0) {
-        assertNoComplaints([`round ${round}: not a planned promotion: ${JSON.stringify(promotion)}`]);
+        throw new Broken(`round ${round}: not a planned promotion: ${JSON.stringify(promotion)}`);
       }
       await rejoin(primary.site, standby.site, `round-${round}`);
       const status = await primary.site.drStatus();
       if (status.stranded_sets !== 0)
-        assertNoComplaints([`round ${round}: ${status.stranded_sets} stranded sets`]);
+        throw new Broken(`round ${round}: ${status.stranded_sets} stranded sets`);
       [primary, standby] = [standby, primary];
       world.tally.cycles += 1;
       world.tally.comparisons += 1;

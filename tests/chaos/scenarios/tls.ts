@@ -5,8 +5,7 @@ import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { type TlsOptions, writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { activationToken, operationToken, put } from '../../acceptance/site.ts';
-import { assertNoComplaints, checkBoth, checkNothingLost } from '../check.ts';
+import { assertNoComplaints, Broken, checkBoth, checkNothingLost } from '../check.ts';
 import { startLoad } from '../load.ts';
 import type { Scenario } from '../scenario.ts';
 import type { RelayedSite, World } from '../world.ts';
@@ -39,7 +38,7 @@ export const tlsRotationScenario: Scenario = {
   async run(world, rounds) {
     const { a, b } = await world.pair();
     const history = world.history();
-    const load = startLoad(world, a, history, world.seed, { name: `tls-${world.seed}`, clients: 2 });
+    const load = startLoad(world, a, history, world.seed, { name: `tls-${world.seed}` });
     await load.reach(10);
     let handshakes = 0;
     for (let i = 0; i < rounds; i++) {
@@ -63,18 +62,15 @@ export const tlsRotationScenario: Scenario = {
     });
     // Connected clients and the DR secondary need no new handshake there.
     await load.reach(10);
-    if (!/expired/i.test(refused.message)) assertNoComplaints([`clients were told: ${refused.message}`]);
+    if (!/expired/i.test(refused.message)) throw new Broken(`clients were told: ${refused.message}`);
     await renew(a);
     await until(
       'a good certificate is served',
       async () => (await servedSerial(a.site.node.apiPort)) !== before,
     );
-    await until('clients are back', async () => {
-      const answer = await a.site.call('GET', 'sys/health').catch(() => undefined);
-      return answer?.status === 200;
-    });
+    await until('clients are back', async () => (await a.site.statusOf('sys/health').catch(() => 0)) === 200);
     await load.stop();
-    if (load.failed > 0) assertNoComplaints([`${load.failed} requests failed during rotations`]);
+    if (load.failed > 0) throw new Broken(`${load.failed} requests failed during rotations`);
     await checkBoth(world, a.site, b.site, history);
     return `${handshakes} handshakes without a failure; an expired certificate was refused by new clients alone`;
   },
@@ -108,21 +104,21 @@ export const tlsStrangersScenario: Scenario = {
   async run(world) {
     const a = await world.addSite('a');
     const b = await world.addSite('b');
-    await a.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-    await b.site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-    await put(b.site, 'own', 'of b');
-    const token = await activationToken(a.site, 'first');
+    await a.site.mountSecrets();
+    await b.site.mountSecrets();
+    await b.site.put('own', 'of b');
+    const token = await a.site.activationToken('first');
     const wrong = await b.site.call('POST', 'sys/replication/dr/secondary/enable', {
       token,
       ca_file: b.site.node.tls.caFile,
     });
-    if (wrong.status !== 400) assertNoComplaints([`a wrong authority was answered with ${wrong.status}`]);
+    if (wrong.status !== 400) throw new Broken(`a wrong authority was answered with ${wrong.status}`);
     const kept = await b.site.call('GET', 'secret/data/own');
-    if (kept.status !== 200) assertNoComplaints(['a refused enable changed the cluster']);
-    const used = await activationToken(a.site, 'second');
+    if (kept.status !== 200) throw new Broken('a refused enable changed the cluster');
+    const used = await a.site.activationToken('second');
     const enable = { token: used, ca_file: a.site.node.tls.caFile };
     await b.site.must('POST', 'sys/replication/dr/secondary/enable', enable);
-    Object.assign(b.site, { keys: a.site.keys, rootToken: a.site.rootToken, threshold: a.site.threshold });
+    b.site.useKeysOf(a.site);
     await settled(a.site, b.site);
 
     const strangerFiles = await writeTlsFiles(world.folder('stranger'));
@@ -156,16 +152,15 @@ export const tlsStrangersScenario: Scenario = {
       return /revoked|not known/.test(seen.last_error ?? '') ? seen : undefined;
     });
     if (status.last_wal > known)
-      assertNoComplaints([`a revoked secondary went on to ${status.last_wal}, behind ${known}`]);
-    const again = await b.site.call(
-      'POST',
+      throw new Broken(`a revoked secondary went on to ${status.last_wal}, behind ${known}`);
+    const again = await b.site.tryOperation(
       'sys/replication/dr/secondary/update-primary',
-      { dr_operation_token: await operationToken(b.site), ...enable },
-      { token: '' },
+      await b.site.operationToken(),
+      enable,
     );
-    if (again.status < 400) assertNoComplaints([`an old activation token was taken: ${again.status}`]);
+    if (again.status < 400) throw new Broken(`an old activation token was taken: ${again.status}`);
     await load.stop();
-    if (load.failed > 0) assertNoComplaints([`${load.failed} writes failed meanwhile`]);
+    if (load.failed > 0) throw new Broken(`${load.failed} writes failed meanwhile`);
     await checkNothingLost(world, a.site, history);
     world.tally.cycles += 2 + knocks.length;
     return `wrong authority refused without a trace, ${knocks.length} strangers kept out, revoked link cut after ${cut} ms`;

@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Workflow } from '@holdfast/api/failover';
+import { DR } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { unseal } from '../../acceptance/nodes/cluster.ts';
-import { sealStatus } from '../../acceptance/nodes/raft-cluster.ts';
-import { DR } from '../../acceptance/switchover-load.ts';
+import { unseal } from '../../acceptance/nodes/handover.ts';
 import { CLIENTS } from '../inside.ts';
 import type { Episode, Script } from './episode.ts';
 import type { Settings } from './pair.ts';
@@ -274,7 +273,7 @@ async function restartEachNode(run: Episode): Promise<void> {
 async function sealA(run: Episode): Promise<void> {
   await until('every node is sealed', async () => {
     for (const node of run.a.nodes) await node.call('PUT', 'sys/seal');
-    const states = await Promise.all(run.a.nodes.map(sealStatus));
+    const states = await Promise.all(run.a.nodes.map((node) => node.sealStatus()));
     return states.every(({ sealed }) => sealed);
   });
   await run.expect([run.a, run.b], 'none', () => run.outlastDelay());

@@ -39,8 +39,8 @@ export class EtcdWitness {
     ]);
   }
 
-  start(): Promise<void> {
-    return this.#daemon.start(async () => (await fetch(`${this.#address}/health`)).ok);
+  async start(): Promise<void> {
+    await this.#daemon.start(async () => (await fetch(`${this.#address}/health`)).ok);
   }
 
   kill(): Promise<void> {

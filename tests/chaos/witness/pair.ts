@@ -3,12 +3,10 @@ import { copyFileSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { DR, type Site, startRaftCluster, staticSeal } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import { needBundledEtcd, needEtcd } from '../../../tools/need.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import { activationToken, type Site, staticSeal } from '../../acceptance/site.ts';
-import { DR } from '../../acceptance/switchover-load.ts';
 import type { Lan } from '../namespaces.ts';
 import type { World } from '../world.ts';
 import { EtcdWitness, WITNESS_HOST } from './etcd-witness.ts';
@@ -76,11 +74,8 @@ export class Pair {
       const extraConfig = [world.settings.extraConfig, staticSeal(), witness.stanza, SHORT_FORWARDING].join(
         '\n',
       );
-      const node = (at: number) => {
-        const host = `${name}-${at}`;
-        return { extraConfig, host: lan.address(host), launch: { prefix: lan.enter(host) } };
-      };
-      const { sites } = await startRaftCluster(world, name, nodes, {
+      const node = (at: number) => ({ extraConfig, ...lan.nodeOn(`${name}-${at}`) });
+      const { servers: sites } = await startRaftCluster(world, name, nodes, {
         etcd: needBundledEtcd(),
         retryJoin: nodes > 1,
         node,
@@ -140,13 +135,12 @@ export class Pair {
     const { auth } = await this.ask('POST', 'auth/token/create-orphan', { type: 'batch', policies: ['dr'] });
     this.#operatorToken = auth.client_token;
     const active = await this.primary.active();
-    const token = await activationToken(active, this.secondary.name);
+    const token = await active.activationToken(this.secondary.name);
     await insist(await this.secondary.active(), `${DR}/secondary/enable`, {
       token,
       ca_file: active.node.tls.caFile,
     });
-    for (const node of this.secondary.nodes)
-      Object.assign(node, { keys: active.keys, rootToken: active.rootToken });
+    for (const node of this.secondary.nodes) node.useKeysOf(active);
     await this.#settled(() => true);
   }
 

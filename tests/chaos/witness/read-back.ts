@@ -1,5 +1,5 @@
 /** What the primary holds of a run's requests, as a client finds it. */
-import { DR } from '../../acceptance/switchover-load.ts';
+import { DR } from '../../../tools/cluster/builder.ts';
 import { holdingsOf, settledAnswer } from '../check.ts';
 import type { Event } from '../history.ts';
 import { wireTo } from '../wire.ts';

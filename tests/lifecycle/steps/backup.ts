@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BackupFiles, BackupStatus } from '@holdfast/api/backup';
-import { type Deployment, DR } from '../deployment.ts';
+import { DR } from '../../../tools/cluster/builder.ts';
+import type { Deployment } from '../deployment.ts';
 import type { Server } from '../server.ts';
 import type { Step } from '../step.ts';
 
@@ -45,7 +46,7 @@ export function destinationOf({ folder, production }: Deployment): {
  * It may have a gap: a secondary that is promoted right after its sync lacks the WAL that continues the files.
  */
 async function checkWindow(server: Server, files: BackupFiles['files']): Promise<void> {
-  const { backups }: BackupStatus = (await server.must('GET', `${DR}/backup/status`)).data;
+  const { backups }: BackupStatus = await server.read(`${DR}/backup/status`);
   const window = backups.find(({ name }) => name === 'main')?.recovery_window;
   assert.ok(window);
   assert.equal(window.from, files.find(({ lineage }) => lineage === files.at(-1)?.lineage)?.time);

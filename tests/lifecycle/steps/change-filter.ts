@@ -1,5 +1,5 @@
 /** Withholds other mounts from the performance secondary, or none. */
-import { PERFORMANCE } from '../deployment.ts';
+import { PERFORMANCE } from '../../../tools/cluster/builder.ts';
 import type { Step } from '../step.ts';
 
 export const changeFilter: Step = {

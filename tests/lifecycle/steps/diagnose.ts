@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
-import { staticSeal } from '../../acceptance/site.ts';
 import type { Step } from '../step.ts';
 
 export const diagnose: Step = {

@@ -1,8 +1,8 @@
 /** Exports the primary through any of its nodes, and returns to it: before the export has completed, or afterwards. */
 import assert from 'node:assert/strict';
 import { until } from '../../../tools/cluster/node.ts';
+import { decodeModern } from '../../../tools/cluster/site.ts';
 import { ExportSteps } from '../../acceptance/export-steps.ts';
-import { decodeModern } from '../../acceptance/site.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Server } from '../server.ts';
 import type { Step } from '../step.ts';
@@ -18,7 +18,7 @@ export const exportData: Step = {
     const path = `secret/data/${clients.constantSecret(random)}`;
     assert.match((await server.call('POST', path, { data: {} })).text, /takes no writes/);
     await server.must('GET', path);
-    const { uuid } = (await server.must('GET', 'sys/mounts/secret', undefined, { token })).data;
+    const { uuid } = await server.read('sys/mounts/secret', token);
     assert.notDeepEqual(await (await steps.download()).list(`logical/${uuid}/`), []);
     if (completes) {
       await steps.complete();
@@ -26,7 +26,7 @@ export const exportData: Step = {
     }
     await steps.cancel(completes);
     for (const one of primary.servers)
-      await until(`${one.node.name} serves again`, async () => (await one.call('GET', path)).status === 200);
+      await until(`${one.node.name} serves again`, async () => (await one.statusOf(path)) === 200);
     await server.must('POST', 'auth/token/revoke-self', {}, { token });
   },
 };

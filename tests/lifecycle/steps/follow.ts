@@ -1,8 +1,8 @@
 /** The former primary returns, is fenced, is sometimes demoted, and becomes the DR secondary. Its lost revocations then apply. */
 
+import { DR } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import type { Cluster } from '../cluster.ts';
-import { DR } from '../deployment.ts';
 import { VALID } from '../model.ts';
 import type { Step } from '../step.ts';
 

@@ -1,9 +1,9 @@
 /** Fills the share of a tenant whose directory never answers, through a standby node if there is one. Other clients go on. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { CALLS_MAX } from '@holdfast/core/base/limits';
 import { until } from '../../../tools/cluster/node.ts';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import type { Step } from '../step.ts';
 
 /** More TLS handshakes at once could starve a node of its leader lease. */
@@ -18,7 +18,7 @@ export const hungTenant: Step = {
     const server = primary.servers.find((one) => one !== active) ?? active;
     const held: Socket[] = [];
     const directory = createServer((socket) => held.push(socket.on('error', () => undefined)));
-    await once(directory.listen(0, '127.0.0.1'), 'listening');
+    const port = await listenLocally(directory);
     const tenant = clients.newName('hung');
     const logins: Promise<unknown>[] = [];
     const statuses: number[] = [];
@@ -30,7 +30,7 @@ export const hungTenant: Step = {
       statuses.push(answer?.status ?? 0);
     };
     try {
-      const url = `ldap://127.0.0.1:${(directory.address() as AddressInfo).port}`;
+      const url = `ldap://127.0.0.1:${port}`;
       await server.must('POST', `sys/namespaces/${tenant}`, {});
       await server.must('POST', `${tenant}/sys/auth/ldap`, { type: 'ldap' });
       await server.must('POST', `${tenant}/auth/ldap/config`, {

@@ -1,7 +1,7 @@
 /** A cluster changes from Shamir to an auto seal, or from that to Shamir or another key, as docs/auto-unseal.md describes. */
 
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
-import { staticSeal } from '../../acceptance/site.ts';
 import type { Step } from '../step.ts';
 
 export const migrateSeal: Step = {

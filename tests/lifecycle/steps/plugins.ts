@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readiness } from '@holdfast/api/failover';
+import { DR } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
-import { type Deployment, DR } from '../deployment.ts';
+import type { Deployment } from '../deployment.ts';
 import type { Step } from '../step.ts';
 
 export const plugins: Step = {
@@ -53,10 +54,10 @@ export async function checkPlugins({ primary, performance, pluginMounts }: Deplo
     await (await primary.active()).must('PUT', 'sys/leases/renew', { lease_id });
     for (const cluster of performance ? [primary, performance] : [primary]) {
       const server = await cluster.active();
-      assert.equal((await server.must('GET', `${name}/storage/keys/a`)).data.value, name);
+      assert.equal((await server.read(`${name}/storage/keys/a`)).value, name);
       const local = await server.insist('GET', `${name}/storage/local/a`);
       assert.equal(local.status, cluster === primary ? 200 : 404, `${server.label}: ${local.text}`);
-      await server.must('POST', `auth/${name}/login`, { name: 'ann', password: name }, { token: '' });
+      await server.logIn(`auth/${name}/login`, { name: 'ann', password: name });
     }
   }
 }

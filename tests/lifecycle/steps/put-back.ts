@@ -1,6 +1,7 @@
 /** Puts back all stranded writes, and drops their sets. */
+
+import { DR } from '../../../tools/cluster/builder.ts';
 import type { Cluster } from '../cluster.ts';
-import { DR } from '../deployment.ts';
 import { checkRestoredFilter } from '../lost-filter.ts';
 import type { Step } from '../step.ts';
 
@@ -16,7 +17,7 @@ export const putBack: Step = {
   async run(deployment, random) {
     const { primary, secondary, clients } = deployment;
     const server = random.pick(primary.servers);
-    const { sets } = (await server.must('GET', `${DR}/put-back`)).data;
+    const { sets } = await server.read(`${DR}/put-back`);
     let isComplete = true;
     for (const { id } of sets) {
       const { data } = await server.must('POST', `${DR}/put-back/${id}`, { all: true });

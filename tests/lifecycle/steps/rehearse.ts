@@ -5,10 +5,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { BackupStatus } from '@holdfast/api/backup';
+import { DR } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import { ClusterNode } from '../../../tools/cluster/node.ts';
 import { Cluster } from '../cluster.ts';
-import { type Deployment, DR } from '../deployment.ts';
+import type { Deployment } from '../deployment.ts';
 import { Server } from '../server.ts';
 import type { Step } from '../step.ts';
 
@@ -36,7 +37,7 @@ export const rehearse: Step = {
     await copy.must('POST', 'sys/mounts/rehearsal', { type: 'kv', local: true });
     const { status, stderr } = await copy.cli(['operator', 'dr', 'replace-original']);
     assert.ok(status !== 0 && stderr.includes('the original still runs'), `replace-original: ${stderr}`);
-    const { backups }: BackupStatus = (await copy.must('GET', `${DR}/backup/status`)).data;
+    const { backups }: BackupStatus = await copy.read(`${DR}/backup/status`);
     for (const { name } of backups)
       assert.match((await copy.cli(['operator', 'dr', 'backup', 'run', name])).stderr, /is a copy/);
     await spare.stop();

@@ -1,5 +1,5 @@
 /** Rebuilds the Merkle index, without `force`. */
-import { DR } from '../deployment.ts';
+import { DR } from '../../../tools/cluster/builder.ts';
 import type { Step } from '../step.ts';
 
 export const reindex: Step = {

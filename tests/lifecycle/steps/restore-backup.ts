@@ -1,6 +1,6 @@
 /** Restores the present primary to the end of the last `backup` step. */
 import assert from 'node:assert/strict';
-import { DR } from '../deployment.ts';
+import { DR } from '../../../tools/cluster/builder.ts';
 import type { Step } from '../step.ts';
 import { destinationOf } from './backup.ts';
 

@@ -7,7 +7,7 @@ export const rotate: Step = {
   onRelease: true,
   async run({ primary }, random) {
     const server = random.pick(primary.servers);
-    const term = async () => (await server.must('GET', 'sys/key-status')).data.term;
+    const term = async () => (await server.read('sys/key-status')).term;
     const before = await term();
     await server.must('POST', 'sys/rotate');
     assert.ok((await term()) > before, 'the key term did not increase');

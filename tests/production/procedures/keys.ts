@@ -1,8 +1,7 @@
 /** Lost and leaked keys. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { staticSeal } from '../../acceptance/site.ts';
 import type { OnCall } from '../on-call.ts';
 import { replaceSecondary } from './guide.ts';
 
@@ -11,8 +10,7 @@ export async function keyServiceIsLost(call: OnCall): Promise<void> {
   const [first = assert.fail(), ...others] = primary.servers;
   await primary.stop();
   const seal = staticSeal('replacement');
-  for (const { node } of primary.servers)
-    writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(/^seal .*?^}/ms, seal));
+  for (const { node } of primary.servers) node.reconfigure(/^seal .*?^}/ms, seal);
   await deployment.start(primary);
   assert.match((await call.attempt(first, 'status')).stdout, /^Sealed +true$/m);
   for (const share of call.shares) await call.run(first, `operator unseal -recover ${share}`);

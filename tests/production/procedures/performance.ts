@@ -1,14 +1,14 @@
 /** The pair is a performance primary, and both of its sites are lost. It returns as a performance secondary. */
+
 import assert from 'node:assert/strict';
 import { chmodSync, copyFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { type Cleanup, PERFORMANCE } from '../../../tools/cluster/builder.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
 import { Deployment } from '../../../tools/cluster/production.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 import { type OnCall, PATIENT } from '../on-call.ts';
 
-const PERFORMANCE = 'sys/replication/performance';
 const OTHER_CA = '/etc/holdfast/other-ca.pem';
 
 export async function performancePrimaryIsLost(call: OnCall, t: Cleanup): Promise<void> {

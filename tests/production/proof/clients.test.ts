@@ -1,8 +1,7 @@
 /** Vault Agent, Vault Proxy and Spring Vault at the public address, through a failover that loses their logins and leases. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -12,6 +11,7 @@ import { freePort } from '../../../tools/cluster/ports.ts';
 import { type Deployment, startProduction } from '../../../tools/cluster/production.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { insist } from '../../../tools/cluster/site.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { needJars, needVault } from '../../../tools/need.ts';
 import { type Credentials, startPostgresql } from '../../proof/databases/servers.ts';
 import { PATIENT, standbyOf } from '../on-call.ts';
@@ -20,7 +20,7 @@ import { untilOutput } from '../waiting.ts';
 type Secret = { readonly lease_id: string; readonly data: Credentials };
 type Place = {
   readonly deployment: Deployment;
-  readonly folder: string;
+  readonly workspace: Workspace;
   readonly roleId: string;
   readonly secretId: string;
 };
@@ -42,7 +42,7 @@ const CLIENTS: Readonly<Record<string, Client>> = {
     tokenTtl: '24h',
     leaseTtl: '30s',
     async prepare(place) {
-      const file = join(place.folder, 'secret.json');
+      const file = join(place.workspace.folder, 'secret.json');
       const contents =
         '{{ with secret "database/creds/agent" }}{"lease_id":"{{ .LeaseID }}","data":{{ .Data | toJSON }}}{{ end }}';
       const template = `template {\ndestination = "${file}"\ncontents = ${JSON.stringify(contents)}\n}`;
@@ -55,7 +55,7 @@ const CLIENTS: Readonly<Record<string, Client>> = {
     async prepare(place) {
       const address = `127.0.0.1:${await freePort()}`;
       const settings = `cache {}\napi_proxy { use_auto_auth_token = "force" }\nlistener "tcp" {\naddress = "${address}"\ntls_disable = true\n}`;
-      const env = { HOME: place.folder, VAULT_ADDR: `http://${address}`, VAULT_FORMAT: 'json' };
+      const env = { HOME: place.workspace.folder, VAULT_ADDR: `http://${address}`, VAULT_FORMAT: 'json' };
       const vault = (...args: readonly string[]) => promisify(execFile)(needVault(), args, { env });
       return {
         command: vaultCommand('proxy', place, settings),
@@ -71,8 +71,8 @@ const CLIENTS: Readonly<Record<string, Client>> = {
   spring: {
     tokenTtl: '40s',
     leaseTtl: '75s',
-    async prepare({ deployment, folder, roleId, secretId }) {
-      const file = join(folder, 'secret.json');
+    async prepare({ deployment, workspace, roleId, secretId }) {
+      const file = join(workspace.folder, 'secret.json');
       const properties = Object.entries({
         uri: deployment.publicAddress,
         'ssl.trust-store': `file:${deployment.caFile}`,
@@ -123,10 +123,9 @@ test('clients recover without a restart from a failover that lost their login an
       token_ttl: tokenTtl,
     });
     const secretId = (await insist(first, `auth/approle/role/${name}/secret-id`, {})).data.secret_id;
-    const folder = mkdtempSync(join(tmpdir(), `holdfast-${name}-`));
-    const { command, secret } = await prepare({ deployment, folder, roleId: name, secretId });
-    const daemon = new Daemon(t, ['env', `HOME=${folder}`, ...command]);
-    t.after(() => rmSync(folder, { recursive: true, force: true }));
+    const workspace = new Workspace(t, name);
+    const { command, secret } = await prepare({ deployment, workspace, roleId: name, secretId });
+    const daemon = new Daemon(workspace, ['env', `HOME=${workspace.folder}`, ...command]);
     const replaced = (old: Secret) =>
       until(
         () => `${name} has a new user:\n${daemon.output}`,
@@ -141,7 +140,7 @@ test('clients recover without a restart from a failover that lost their login an
   await settled(frankfurt, dublin);
 
   await dublin.stop('SIGKILL');
-  await Promise.all(clients.map(({ daemon, secret }) => daemon.start(() => secret().then(Boolean))));
+  await Promise.all(clients.map(({ daemon, secret }) => daemon.start(secret)));
   const started = await Promise.all(
     clients.map(async (client) => ({ ...client, lost: await client.secret() })),
   );
@@ -182,13 +181,9 @@ function secretIn(file: string): Secret {
 
 function vaultCommand(
   command: string,
-  { deployment, folder, roleId, secretId }: Place,
+  { deployment, workspace, roleId, secretId }: Place,
   settings: string,
 ): readonly string[] {
-  const save = (name: string, text: string) => {
-    writeFileSync(join(folder, name), text);
-    return join(folder, name);
-  };
   const config = `vault {
   address = "${deployment.publicAddress}"
   ca_cert = "${deployment.caFile}"
@@ -196,13 +191,13 @@ function vaultCommand(
 auto_auth {
   method "approle" {
     config = {
-      role_id_file_path                   = "${save('role-id', roleId)}"
-      secret_id_file_path                 = "${save('secret-id', secretId)}"
+      role_id_file_path                   = "${workspace.write('role-id', roleId)}"
+      secret_id_file_path                 = "${workspace.write('secret-id', secretId)}"
       remove_secret_id_file_after_reading = false
     }
   }
 }
 ${settings}
 `;
-  return [needVault(), command, `-config=${save('config.hcl', config)}`];
+  return [needVault(), command, `-config=${workspace.write('config.hcl', config)}`];
 }

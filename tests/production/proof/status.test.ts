@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import type { CliResult } from '../../../tools/cluster/cli.ts';
+import { type CliResult, expectExit } from '../../../tools/cluster/cli.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import { startProduction } from '../../../tools/cluster/production.ts';
 import { insist, type Site } from '../../../tools/cluster/site.ts';
@@ -27,8 +27,7 @@ test('the status leads from each fault back to a healthy deployment', async (t) 
     return /^ +holdfast (.+)$/m.exec(summaryOf(result))?.[1]?.split(' ') ?? [];
   };
   const paste = async (command: readonly string[], ...flags: readonly string[]) => {
-    const { status, stdout, stderr } = await deployment.cli(deployment.publicAddress, [...command, ...flags]);
-    assert.equal(status, 0, stdout + stderr);
+    expectExit(await deployment.cli(deployment.publicAddress, [...command, ...flags]));
   };
 
   const [fra, dub] = [await standbyOf(frankfurt), await standbyOf(dublin)];

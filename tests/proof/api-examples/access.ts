@@ -5,8 +5,8 @@ import { createServer } from 'node:https';
 import { signer } from '../../../core/src/backends/auth/jose/testing/issuer.ts';
 import { nodeCrypto } from '../../../server/src/crypto/node-crypto.ts';
 import { directLibraries } from '../../../server/src/libraries/direct.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import type { Site } from '../../acceptance/site.ts';
 import type { Show } from './recorder.ts';
 
 const GRANT = { token_policies: ['shop'], token_ttl: '1h' };

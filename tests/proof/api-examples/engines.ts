@@ -1,6 +1,6 @@
 /** The examples of mounts, secrets engines, leases and response wrapping. */
 import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import type { Show } from './recorder.ts';
 
 export async function kv(show: Show, site: Site): Promise<void> {

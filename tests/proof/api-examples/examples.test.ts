@@ -1,7 +1,7 @@
 /** After an intended change, run this file with `UPDATE=1`, and then `npm run generate`. */
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { startSite, startUninitialized } from '../../acceptance/site.ts';
+import { startSite, startUninitialized } from '../../../tools/cluster/builder.ts';
 import { approle, identity, jwt, kubernetes, tokens } from './access.ts';
 import { database, kv, pki, transit, wrapping } from './engines.ts';
 import { backups, initialization, raft, replication } from './operations.ts';

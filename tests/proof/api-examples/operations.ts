@@ -1,12 +1,13 @@
 /** The examples of initialization, Raft, backups and DR replication. Each waits for the state that it shows. */
+
 import { ON_CALL, ON_CALL_POLICY, ON_CALL_ROLE } from '@holdfast/api/operator-policies';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { DR, type Site } from '../../../tools/cluster/builder.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { activationToken, decodeModern, type Site } from '../../acceptance/site.ts';
+import { decodeModern } from '../../../tools/cluster/site.ts';
 import type { Show } from './recorder.ts';
 
-const DR = 'sys/replication/dr';
 const OPEN = { token: null };
 
 export async function initialization(show: Show, site: Site): Promise<void> {
@@ -52,7 +53,7 @@ export async function backups(show: Show, site: Site, directory: string): Promis
   await show('Read the settings.', `GET ${config}`);
   const idle = () =>
     until('the backup is verified', async () => {
-      const [backup] = (await site.must('GET', `${DR}/backup/status`)).data.backups;
+      const [backup] = (await site.read(`${DR}/backup/status`)).backups;
       return backup.last_verified !== '' && backup.running === null && backup.tasks.length === 0;
     });
   await idle();
@@ -130,7 +131,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
     'Point the demoted cluster at the new primary, with an activation token from there.',
     `POST ${DR}/secondary/update-primary`,
     { ...operation, ...activation },
-    { ...OPEN, set: { DR_TOKEN: batch, ACTIVATION_TOKEN: await activationToken(b, 'frankfurt') } },
+    { ...OPEN, set: { DR_TOKEN: batch, ACTIVATION_TOKEN: await b.activationToken('frankfurt') } },
   );
   await settled(b, a);
 
@@ -168,7 +169,7 @@ export async function replication(onA: Show, a: Site, onB: Show, b: Site): Promi
 }
 
 async function batchToken(site: Site): Promise<string> {
-  await site.must('POST', `sys/policies/acl/${ON_CALL}`, { policy: ON_CALL_POLICY });
+  await site.putPolicy(ON_CALL, ON_CALL_POLICY);
   await site.must('POST', `auth/token/roles/${ON_CALL}`, ON_CALL_ROLE);
   return (await site.must('POST', `auth/token/create/${ON_CALL}`, {})).auth.client_token;
 }

@@ -5,10 +5,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { must, needPrograms } from '../../../tools/need.ts';
 import { type Example, examplesIn, RECORDINGS } from '../../../tools/reference/examples.ts';
-import type { Site } from '../../acceptance/site.ts';
 import { type Elisions, StableValues } from './stable-values.ts';
 
 type Options = {

@@ -1,7 +1,7 @@
 /** An ACME client with one account, for the default directory of a PKI mount. */
 import { createHash, createHmac, generateKeyPairSync, sign } from 'node:crypto';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 
 /** For `config/cluster`. Only certificates and ACME messages name it. */
 export function mountUrl(mount: string): string {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import type { ConversionFinding } from '@holdfast/api/conversion-report';
 import type { ExportReport } from '@holdfast/api/export-status';
-import type { Cleanup, Site } from '../../acceptance/site.ts';
+import type { Cleanup, Site } from '../../../tools/cluster/builder.ts';
 import type { SourceName } from './source.ts';
 
 /** Checks by name. They run in order, after the source has stopped and the server with its data has restarted at its address. */
@@ -54,8 +54,7 @@ export async function sameReads(
   except: readonly string[] = [],
 ): Promise<(target: Site) => Promise<void>> {
   const before = new Map<string, unknown>();
-  for (const path of paths)
-    before.set(path, (await source.must('GET', path)).data ?? assert.fail(`${path} has no data`));
+  for (const path of paths) before.set(path, (await source.read(path)) ?? assert.fail(`${path} has no data`));
   return async (target) => {
     const found: string[] = [];
     for (const [path, data] of before) {

@@ -1,7 +1,7 @@
 /** What the areas of the auth methods share. */
 import assert from 'node:assert/strict';
 import type { AnyJson, ApiOptions } from '../../../tools/cluster/api.ts';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { type Area, type Checks, findingAt, sameReads } from './area.ts';
 
 type Body = Readonly<Record<string, unknown>>;
@@ -113,7 +113,7 @@ export async function absentFromOpenBao(source: Site, context: Context, type: st
   await source.must('POST', `sys/auth/${path}`, { type });
   return {
     async [`the ${type} auth method is left out, and named`](target: Site) {
-      assert.equal((await target.must('GET', 'sys/auth')).data[`${path}/`], undefined);
+      assert.equal((await target.read('sys/auth'))[`${path}/`], undefined);
       const losses = context.exported?.report().losses ?? [];
       assert.match(findingAt(losses, `auth/${path}/`), /no built-in auth method/);
     },
@@ -122,7 +122,7 @@ export async function absentFromOpenBao(source: Site, context: Context, type: st
 
 /** Gives the logins through `mount` that are in the group `name` the policy "external". */
 export async function externalGroup(source: Site, mount: string, name: string): Promise<void> {
-  const { accessor } = (await source.must('GET', `sys/auth/${mount}`)).data;
+  const { accessor } = await source.read(`sys/auth/${mount}`);
   const { id } = (await source.must('POST', 'identity/group', { type: 'external', policies: 'external' }))
     .data;
   await source.must('POST', 'identity/group-alias', { name, mount_accessor: accessor, canonical_id: id });

@@ -5,25 +5,21 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { activeOf, until } from '../../../tools/cluster/node.ts';
-import { settled } from '../../../tools/cluster/settled.ts';
-import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import {
-  becomesUnsealed,
-  type RaftSites,
-  sealStatus,
-  startRaftCluster,
-} from '../../acceptance/nodes/raft-cluster.ts';
 import {
   type Cleanup,
   follow,
-  promote,
   type Site,
   type SiteOptions,
+  startRaftCluster,
   startSite,
   staticSeal,
   transitSeal,
-} from '../../acceptance/site.ts';
+} from '../../../tools/cluster/builder.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
+import type { Cluster } from '../../../tools/cluster/cluster.ts';
+import { activeOf, until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { programOf, restoreInto, saveSnapshot, startSource } from './source.ts';
 
 const VAULT = 'vault-2.0.1';
@@ -43,21 +39,20 @@ async function filledVault(t: Cleanup, options: SiteOptions = {}): Promise<Fille
 async function carriesOn(sites: readonly Site[], { source, token }: Filled): Promise<void> {
   for (const site of sites) {
     Object.assign(site, { keys: source.keys.toReversed(), rootToken: source.rootToken });
-    await becomesUnsealed(site);
-    const { data } = await site.must('GET', 'kv/app', undefined, { token });
+    await site.becomesUnsealed();
+    const data = await site.read('kv/app', token);
     assert.deepEqual(data, { password: 'kept' });
     await site.must('POST', 'kv/app', data, { token });
   }
 }
 
-async function standbyOf(raft: RaftSites): Promise<Site> {
-  const active = await raft.active();
-  return raft.sites.find((site) => site !== active) ?? assert.fail('no standby node');
+async function standbyOf(raft: Cluster): Promise<Site> {
+  const active = await raft.serving();
+  return raft.servers.find((site) => site !== active) ?? assert.fail('no standby node');
 }
 
 async function restore(site: Site, code: number, args: readonly string[], stdin = ''): Promise<string> {
-  const { status, stdout, stderr } = await site.cli([...RESTORE, ...args], { stdin });
-  assert.equal(status, code, stdout + stderr);
+  const { stdout, stderr } = expectExit(await site.cli([...RESTORE, ...args], { stdin }), code);
   return stdout || stderr;
 }
 
@@ -69,18 +64,15 @@ test('three Raft nodes with an auto seal', async (t) => {
   const raft = await startRaftCluster(t, 'target', 3, { node: () => ({ extraConfig: seal }) });
 
   await t.test('serve their former data when the active node is killed during a restore', async () => {
-    const [active, standby] = [await raft.active(), await standbyOf(raft)];
+    const [active, standby] = [await raft.serving(), await standbyOf(raft)];
     assert.match(await restore(standby, 0, ['-force', ofShamir]), /needs 2 of the source's unseal keys/);
     assert.equal((await standby.must('PUT', 'sys/unseal', { key: shamir.source.keys[0] })).progress, 1);
     await active.node.stop('SIGKILL');
     const scratch = join(active.node.folder, 'data', 'scratch-servers');
     mkdirSync(join(scratch, 'of-the-crash'), { recursive: true });
     await active.node.start();
-    for (const site of raft.sites) {
-      await until(
-        `${site.node.name} serves`,
-        async () => (await site.call('GET', 'sys/mounts/secret')).status === 200,
-      );
+    for (const site of raft.servers) {
+      await until(`${site.node.name} serves`, async () => (await site.statusOf('sys/mounts/secret')) === 200);
     }
     assert.match((await standby.cli(['status'])).stdout, /^Restore .*was abandoned/m);
     assert.deepEqual(readdirSync(scratch), []);
@@ -93,26 +85,26 @@ test('three Raft nodes with an auto seal', async (t) => {
     const [one = '', two = ''] = shamir.source.keys;
     await assert.rejects(vault(...RESTORE, ofShamir), /with -force/);
     await vault(...RESTORE, '-force', ofShamir);
-    for (const site of raft.sites)
-      await until('it reports the restore', async () => (await sealStatus(site)).sealed);
+    for (const site of raft.servers)
+      await until('it reports the restore', async () => (await site.sealStatus()).sealed);
     assert.match((await vault('operator', 'unseal', one)).stdout, /Unseal Progress +1\/2/);
     await vault('operator', 'unseal', two);
-    await carriesOn(raft.sites, shamir);
+    await carriesOn(raft.servers, shamir);
   });
 
   await t.test('take a snapshot under their transit seal without shares', async () => {
     const standby = await standbyOf(raft);
     assert.match(await restore(standby, 0, ['-dry-run', ofAuto]), /^kv\/ +kv +1 /m);
     assert.match(await restore(standby, 0, ['-force', ofAuto]), /Restored the snapshot/);
-    await carriesOn(raft.sites, auto);
-    await settled(raft.sites);
+    await carriesOn(raft.servers, auto);
+    await settled(raft);
   });
 
   await t.test("get a DR secondary, which Vault's recovery keys promote", async () => {
     const secondary = await startSite(t, 'secondary', { seal: staticSeal() });
-    await follow(await raft.active(), secondary);
-    await Promise.all(raft.sites.map(({ node }) => node.stop('SIGKILL')));
-    await promote(secondary);
+    await follow(await raft.serving(), secondary);
+    await raft.stop('SIGKILL');
+    await secondary.promote();
     await carriesOn([secondary], auto);
   });
 });
@@ -146,7 +138,7 @@ test('a DR primary tries and restores the file storage of a Vault, and its secon
   await restore(target, 0, ['-force', dataFolder]);
   await target.node.stop('SIGKILL');
   await target.node.start();
-  assert.match((await sealStatus(target)).restore.message, /was abandoned/);
+  assert.match((await target.sealStatus()).restore.message, /was abandoned/);
   await target.unseal();
   await activeOf([target]);
   await target.must('POST', 'former/app', { a: 1 });
@@ -155,6 +147,6 @@ test('a DR primary tries and restores the file storage of a Vault, and its secon
   await carriesOn([target], vault);
   assert.match(await restore(target, 0, ['-status']), /Excluded:\s+nomad\//);
   assert.equal((await target.drStatus()).mode, 'disabled');
-  await promote(secondary);
+  await secondary.promote();
   await secondary.must('GET', 'sys/mounts/former');
 });

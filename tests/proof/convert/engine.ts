@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { ExportReport } from '@holdfast/api/export-status';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { type Checks, findingAt, sameReads } from './area.ts';
 
 export async function mountEngine(source: Site, mount: string, type: string) {
@@ -11,8 +11,7 @@ export async function mountEngine(source: Site, mount: string, type: string) {
     (await site.must('POST', `${mount}/${path}`, body))?.data;
   return {
     write,
-    read: async (site: Site, path: string): Promise<AnyJson> =>
-      (await site.must('GET', `${mount}/${path}`)).data,
+    read: async (site: Site, path: string): Promise<AnyJson> => await site.read(`${mount}/${path}`),
     /** Writes each body to the source, and returns the paths. */
     async fill(bodies: Readonly<Record<string, object>>): Promise<readonly string[]> {
       for (const [path, body] of Object.entries(bodies)) await write(source, path, body);
@@ -42,7 +41,7 @@ export async function lackingEngine(
   await mountEngine(source, mount, type);
   return {
     async 'the mount is left out, and named'(target) {
-      assert.ok(!(`${mount}/` in (await target.must('GET', 'sys/mounts')).data));
+      assert.ok(!(`${mount}/` in (await target.read('sys/mounts'))));
       assert.match(findingAt(exported.report().losses, `${mount}/`), /no built-in/);
     },
   };

@@ -1,8 +1,8 @@
 /** Data that came from a genuine Vault or OpenBao, and was then changed on Holdfast, returns with its changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
-import { type Site, startSite } from '../../acceptance/site.ts';
 import { restoreInto, saveSnapshot, startSource } from './source.ts';
 import { exportInto, TARGETS } from './target.ts';
 
@@ -38,7 +38,7 @@ async function fill(site: Site) {
     ciphertext: await encrypt(site, 'before'),
     secretIds: [await secretId(site), await secretId(site)],
     login: (await site.must('POST', 'auth/userpass/login/ann', { password: 'the first one' })).auth,
-    token: (await site.must('POST', 'auth/token/create', { policies: ['default'] })).auth.client_token,
+    token: await site.createToken({ policies: ['default'] }),
     serial: (await write(site, 'pki/issue/web', { common_name: 'web.test' })).serial_number,
   };
 }
@@ -90,8 +90,8 @@ for (const name of TARGETS) {
     assert.deepEqual(uses, [undefined, 2, 3]);
     const login = await target.must('POST', 'auth/userpass/login/ann', { password: 'the second one' });
     assert.equal(login.auth.entity_id, before.login.entity_id);
-    assert.equal((await target.must('GET', 'cubbyhole/note', undefined, { token })).data.n, 4);
+    assert.equal((await target.read('cubbyhole/note', token)).n, 4);
     assert.equal((await target.call('POST', 'auth/token/lookup', { token: before.token })).status, 403);
-    assert.notEqual((await target.must('GET', `pki/cert/${before.serial}`)).data.revocation_time, 0);
+    assert.notEqual((await target.read(`pki/cert/${before.serial}`)).revocation_time, 0);
   });
 }

@@ -5,16 +5,17 @@ import { once } from 'node:events';
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
-import { get, promote, put, type Site, startPair, startSite } from '../../acceptance/site.ts';
 import { saveSnapshot, startSource } from './source.ts';
 import { exportCommand, quorumOf, runExport } from './target.ts';
 
 const SECRET = 'a-value-that-stands-in-no-file';
 
 async function isEmpty(target: Site): Promise<boolean> {
-  return !('secret/' in (await target.must('GET', 'sys/mounts')).data);
+  return !('secret/' in (await target.read('sys/mounts')));
 }
 
 /** It has the keys of the target, and waits for the key holders. */
@@ -34,11 +35,8 @@ async function begin(site: Site, target: Site, tokens: readonly string[] = [], s
   );
   async function consent(): Promise<void> {
     for (const key of quorumOf(site)) {
-      const { status, stderr } = await site.cli(['operator', 'export', `-nonce=${nonce}`], {
-        token: '',
-        stdin: key,
-      });
-      assert.equal(status, 0, stderr);
+      const result = await site.cli(['operator', 'export', `-nonce=${nonce}`], { token: '', stdin: key });
+      const { stderr } = expectExit(result);
       assert.ok(stderr.includes(target.node.address), stderr);
     }
   }
@@ -57,20 +55,16 @@ function filesWith(text: string, ...sites: readonly Site[]): readonly string[] {
 
 test('an export of a DR pair', async (t) => {
   const [{ a, b }, target] = await Promise.all([startPair(t), startSource(t, 'vault-2.0.1')]);
-  const auditFile = join(a.node.folder, 'audit.log');
-  await a.must('POST', 'sys/audit/file', { type: 'file', options: { file_path: auditFile } });
-  await put(a, 'app', SECRET);
-  const kept: string = (await a.must('POST', 'auth/token/create', { ttl: '2h' })).auth.client_token;
+  const auditFile = await a.auditToFile();
+  await a.put('app', SECRET);
+  const kept: string = await a.createToken({ ttl: '2h' });
 
   await t.test('a dry run changes neither server', async () => {
-    const { status, stdout, stderr } = await runExport(a, target, {
-      flags: ['-dry-run'],
-      stdin: quorumOf(target).join('\r\n'),
-    });
-    assert.equal(status, 0, stdout + stderr);
+    const stdin = quorumOf(target).join('\r\n');
+    const { stdout } = expectExit(await runExport(a, target, { flags: ['-dry-run'], stdin }));
     assert.match(stdout, /^secret\/ +kv +1 +0$/m);
     assert.match(stdout, /These clients must log in again:/);
-    assert.deepEqual((await target.must('GET', 'sys/audit')).data, {});
+    assert.deepEqual(await target.read('sys/audit'), {});
   });
 
   await t.test(
@@ -119,15 +113,15 @@ test('an export of a DR pair', async (t) => {
         const { child, ended, output, consent } = await begin(a, target);
         process.kill(target.node.pid ?? assert.fail(), 'SIGSTOP');
         await consent();
-        await until('writes stop', async () => /takes no writes/.test((await put(a, 'meanwhile', 1)).text));
-        await until('it is read', async () => (await a.must('GET', 'sys/export')).data.state === 'ready');
+        await until('writes stop', async () => /takes no writes/.test((await a.put('meanwhile', 1)).text));
+        await until('it is read', async () => (await a.read('sys/export')).state === 'ready');
         assert.deepEqual(filesWith(SECRET, a, b), []);
         child.kill(signal);
         process.kill(target.node.pid ?? assert.fail(), 'SIGCONT');
         await ended;
         if (signal === 'SIGINT') assert.match(output.text, /interrupted[\s\S]*serves as before/);
-        assert.equal((await put(a, 'meanwhile', 1)).status, signal === 'SIGINT' ? 200 : 503);
-        await until('writes resume', async () => (await put(a, 'meanwhile', 1)).status === 200);
+        assert.equal((await a.put('meanwhile', 1)).status, signal === 'SIGINT' ? 200 : 503);
+        await until('writes resume', async () => (await a.put('meanwhile', 1)).status === 200);
         assert.ok(await isEmpty(target));
       },
     );
@@ -139,9 +133,9 @@ test('an export of a DR pair', async (t) => {
     await consent();
     assert.deepEqual(await ended, [2, null]);
     assert.match(output.text, /the target[\s\S]*serves as before/);
-    assert.equal((await put(a, 'meanwhile', 2)).status, 200);
+    assert.equal((await a.put('meanwhile', 2)).status, 200);
     await target.resume();
-    await until('the target serves', async () => (await target.call('GET', 'sys/mounts')).status === 200);
+    await until('the target serves', async () => (await target.statusOf('sys/mounts')) === 200);
     assert.ok(await isEmpty(target));
   });
 
@@ -151,8 +145,8 @@ test('an export of a DR pair', async (t) => {
       const { ended, output, consent } = await begin(a, target, [kept]);
       await consent();
       assert.deepEqual(await ended, [0, null], output.text);
-      assert.equal(await get(target, 'app', kept), SECRET);
-      assert.equal(await get(target, 'meanwhile'), 2);
+      assert.equal(await target.get('app', kept), SECRET);
+      assert.equal(await target.get('meanwhile'), 2);
       assert.match((await a.call('GET', 'secret/data/app')).text, /was exported/);
       for (const site of [a, b]) {
         const { stdout } = await site.cli(['operator', 'dr', 'status', '-brief']);
@@ -170,13 +164,13 @@ test('an export of a DR pair', async (t) => {
     'a promoted secondary stays out of service, until the export is cancelled with force',
     async () => {
       await a.stop('SIGKILL');
-      const promoted = promote(b);
+      const promoted = b.promote();
       await until('it is a primary', async () => (await b.drStatus()).mode === 'primary');
       assert.match((await b.call('GET', 'secret/data/app')).text, /was exported/);
       assert.equal((await b.cli(['operator', 'export', '-cancel'])).status, 2);
-      assert.equal((await b.cli(['operator', 'export', '-cancel', '-force', '-yes'])).status, 0);
+      await b.command('operator', 'export', '-cancel', '-force', '-yes');
       await promoted;
-      assert.equal(await get(b, 'app', kept), SECRET);
+      assert.equal(await b.get('app', kept), SECRET);
     },
   );
 });
@@ -188,7 +182,7 @@ test('neither a forgotten terminal nor a restore undoes a completed export', asy
   await site.must('DELETE', 'sys/export');
   assert.equal((await runExport(site, target)).status, 0);
   await site.restart();
-  await until('it is active', async () => (await site.call('GET', 'sys/export')).status === 200);
+  await until('it is active', async () => (await site.statusOf('sys/export')) === 200);
   forgotten.child.stdin.end('\n');
   assert.deepEqual(await forgotten.ended, [2, null]);
   assert.match(forgotten.output.text, /another\s+export\s+has\s+begun\s+since/);

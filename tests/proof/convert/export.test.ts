@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ExportReport } from '@holdfast/api/export-status';
+import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
-import { type Site, startSite } from '../../acceptance/site.ts';
 import { areasIn, type Checks, type ExportArea, selected } from './area.ts';
 import { restoreInto, saveSnapshot, startSource } from './source.ts';
 import { exportInto, TARGETS } from './target.ts';

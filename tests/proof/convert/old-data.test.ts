@@ -1,11 +1,11 @@
 /** Vault upgrades most entries only in memory, so what version 1.1.3 wrote is still stored in its format. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
-import { type Site, startSite } from '../../acceptance/site.ts';
 import { sameReads } from './area.ts';
 import { programOf, restoreInto, saveSnapshot, sourceCli, startSource } from './source.ts';
 
@@ -134,7 +134,7 @@ async function fill(vault: Site) {
 async function assertCarriesOn(site: Site, held: Awaited<ReturnType<typeof fill>>): Promise<void> {
   const post = (path: string, body: object) => site.must('POST', path, body);
   for (const { client_token: token, renewable, lease_duration } of held.tokens) {
-    assert.deepEqual((await site.must('GET', 'generic/app', undefined, { token })).data, { password: 'old' });
+    assert.deepEqual(await site.read('generic/app', token), { password: 'old' });
     if (renewable)
       assert.equal((await post('auth/token/renew', { token })).auth.lease_duration, lease_duration);
   }
@@ -168,7 +168,7 @@ async function upgradeToRaft(vault: Site): Promise<void> {
   );
   node.launch = { ...node.launch, program: programOf('vault-2.0.1') };
   await sourceCli(vault, ['operator', 'migrate', `-config=${plan}`]);
-  writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(/"file" \{[^}]*\}/, raft));
+  node.reconfigure(/"file" \{[^}]*\}/, raft);
   await vault.restart();
   await activeOf([vault]);
 }

@@ -11,7 +11,7 @@ import { combine } from '@holdfast/core/storage/seal/shamir/split';
 import { openSeal } from '@holdfast/server/seal/testing/open-seal';
 import { archiveFile } from '@holdfast/server/snapshot/open';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { saveSnapshot } from './source.ts';
 
 const env = systemEnv();

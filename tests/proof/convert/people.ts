@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { createPublicKey, verify } from 'node:crypto';
 import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
-import type { Site } from '../../acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { type Checks, sameReads } from './area.ts';
 
 const HASHES = { RS256: 'sha256', ES384: 'sha384', EdDSA: null };

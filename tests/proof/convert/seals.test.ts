@@ -1,13 +1,13 @@
 /** The seals and keyrings of genuine sources. Those of the clouds are in ../seals. */
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { stanza } from '@holdfast/server/seal/testing/open-seal';
 import { packFileStorage } from '@holdfast/server/snapshot/file-storage';
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { staticSeal } from '../../acceptance/site.ts';
 import { keyOf, opened, opensWithSeal, received, snapshotOf } from './opened.ts';
 import { programOf, sourceCli, startSource } from './source.ts';
 
@@ -47,7 +47,7 @@ test('the data of Vault 1.1.3 opens as files, after a move to Raft, and after a 
   );
   node.launch = { ...node.launch, program: programOf('vault-2.0.1') };
   await sourceCli(source, ['operator', 'migrate', `-config=${plan}`]);
-  writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(/"file" \{[^}]*\}/, target));
+  node.reconfigure(/"file" \{[^}]*\}/, target);
   await node.start();
   await source.unseal();
   await activeOf([source]);

@@ -3,8 +3,8 @@
  * name.
  */
 import { test } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
-import { startSite } from '../../acceptance/site.ts';
 import { type Area, areasIn, type Checks, selected } from './area.ts';
 import { restoreInto, SOURCES, saveSnapshot, startSource } from './source.ts';
 

@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { type Cleanup, type Site, type SiteOptions, startSite } from '../../../tools/cluster/builder.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { needOpenBao, needVault } from '../../../tools/need.ts';
-import { type Cleanup, type Site, type SiteOptions, startSite } from '../../acceptance/site.ts';
 
 export const SOURCES = ['vault-2.0.1', 'vault-1.21.4', 'vault-1.19.0', 'openbao'] as const;
 export type SourceName = (typeof SOURCES)[number] | 'vault-v1.1.3';
@@ -57,19 +57,7 @@ export async function saveSnapshot(source: Site): Promise<string> {
 
 /** Restores the data of a source with a Shamir seal. From then on `target` has its keys and its root token. */
 export async function restoreInto(target: Site, source: Site, ...args: readonly string[]): Promise<void> {
-  const { status, stdout, stderr } = await target.cli([
-    'operator',
-    'raft',
-    'snapshot',
-    'restore',
-    '-force',
-    '-replace-original',
-    ...args,
-  ]);
-  assert.equal(status, 0, stdout + stderr);
-  target.keys = source.keys;
-  target.threshold = source.threshold;
-  target.rootToken = source.rootToken;
-  await target.unseal();
+  await target.command('operator', 'raft', 'snapshot', 'restore', '-force', '-replace-original', ...args);
+  await target.useKeysOf(source).unseal();
   await activeOf([target]);
 }

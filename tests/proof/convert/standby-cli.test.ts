@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { Prometheus, RULES } from '../../acceptance/nodes/prometheus.ts';
-import { operationToken, startSite } from '../../acceptance/site.ts';
 import { startSource } from './source.ts';
 
 test('an operator sets up a warm standby, watches it and fails over', async (t) => {
@@ -51,12 +51,10 @@ test('an operator sets up a warm standby, watches it and fails over', async (t) 
     await source.must('POST', role, { role_id: 'standby', token_policies: 'snapshots' });
     const { secret_id } = (await source.must('POST', `${role}/secret-id`, {})).data;
     await source.must('DELETE', 'sys/mounts/consul');
-    const token = await operationToken(standby);
+    const token = await standby.operationToken();
     const login = `${fileFlag('role-id', 'standby')} ${fileFlag('secret-id', secret_id)}`;
     await dr(0, `source configure -dr-token=- -include=consul/ -exclude=nomad/ ${login}`, token);
-    const { auth, interval, exclude } = (
-      await standby.must('GET', 'sys/replication/dr/source', undefined, { token })
-    ).data;
+    const { auth, interval, exclude } = await standby.read('sys/replication/dr/source', token);
     assert.deepEqual([auth, interval, exclude], ['approle', 300, ['nomad/']]);
     assert.match(await dr(0, 'source status -dr-token=-', token), /Excluded:\n {2}nomad\//);
   });

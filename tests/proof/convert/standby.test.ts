@@ -1,34 +1,29 @@
 /** The warm standby of genuine servers. */
+
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import { DR, type Site, startRaftCluster, startSite, staticSeal } from '../../../tools/cluster/builder.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
+import { Load } from '../../../tools/cluster/load.ts';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import { get, operationToken, put, type Site, startSite, staticSeal } from '../../acceptance/site.ts';
-import { Random } from '../../chaos/random.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import { Relay } from '../../chaos/relay.ts';
 import { startPostgresql } from '../databases/servers.ts';
 import { programOf, startSource } from './source.ts';
 
-const DR = 'sys/replication/dr';
 const OPEN = { token: '' };
 
 async function relayTo(t: TestContext, port: number): Promise<Relay> {
-  const relay = await Relay.open(new Random(1));
-  t.after(() => relay.close());
+  const relay = await Relay.of(t);
   relay.forwardTo(port);
   return relay;
 }
 
 async function grant(source: Site, name: string, path: string, capability: string): Promise<string> {
-  await source.must('POST', `sys/policies/acl/${name}`, {
-    policy: `path "${path}" { capabilities = ["${capability}"] }`,
-  });
+  await source.putPolicy(name, `path "${path}" { capabilities = ["${capability}"] }`);
   return name;
 }
 
@@ -36,13 +31,13 @@ async function appRole(source: Site, policy: string, fields = {}) {
   const path = `auth/approle/role/${policy}`;
   await source.must('POST', 'sys/auth/approle', { type: 'approle' });
   await source.must('POST', path, { token_policies: policy, token_ttl: '1h', ...fields });
-  const { role_id } = (await source.must('GET', `${path}/role-id`)).data;
+  const { role_id } = await source.read(`${path}/role-id`);
   return { role_id, secret_id: (await source.must('POST', `${path}/secret-id`, {})).data.secret_id };
 }
 
-async function mountSecrets(source: Site): Promise<void> {
-  await source.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await until('the mount takes writes', async () => (await put(source, 'app', 'one')).status === 200);
+async function mountAndWrite(source: Site): Promise<void> {
+  await source.mountSecrets();
+  await until('the mount takes writes', async () => (await source.put('app', 'one')).status === 200);
 }
 
 async function enable(standby: Site, source: Site, address: string, credential: object): Promise<void> {
@@ -108,15 +103,9 @@ template {
   contents    = "{{ with secret \\"secret/data/app\\" }}{{ .Data.data.value }}{{ end }}"
 }`,
   );
-  const agent = spawn(programOf('vault-2.0.1'), ['agent', '-config', file('agent.hcl')], {
-    env: { HOME: file('') },
-  });
-  const ended = once(agent, 'exit');
-  t.after(() => agent.kill('SIGKILL') && ended);
-  const printed: string[] = [];
-  for (const stream of [agent.stdout, agent.stderr])
-    stream.on('data', (chunk) => printed.push(String(chunk)));
-  const log = () => printed.join('');
+  const command = [programOf('vault-2.0.1'), 'agent', '-config', file('agent.hcl')];
+  const agent = await new Daemon(t, command, { env: { HOME: file('') } }).start();
+  const log = () => agent.output;
   const read = (name: string) => (existsSync(file(name)) ? readFileSync(file(name), 'utf8') : '');
   return {
     log,
@@ -160,7 +149,7 @@ test('Vault Agent keeps working when its Vault is killed, and the standby is pro
   });
   const proxy = await relayTo(t, source.node.apiPort);
   const address = `https://${proxy.address}`;
-  await mountSecrets(source);
+  await mountAndWrite(source);
   const { database, live, idle } = await mountDatabase(t, source);
   const agent = await startAgent(t, source, address);
   await agent.renders('one');
@@ -177,17 +166,14 @@ test('Vault Agent keeps working when its Vault is killed, and the standby is pro
   };
 
   let acknowledged = 0;
-  const load = new AbortController();
-  t.after(() => load.abort());
-  const writing = (async () => {
-    for (; !load.signal.aborted; await setTimeout(50)) {
-      const answer = await put(source, `load/${acknowledged}`, acknowledged).catch(() => undefined);
-      if (answer?.status === 200) acknowledged += 1;
-    }
-  })();
+  const load = new Load(t).repeat(async () => {
+    const answer = await source.put(`load/${acknowledged}`, acknowledged).catch(() => undefined);
+    if (answer?.status === 200) acknowledged += 1;
+    await setTimeout(50);
+  });
 
-  await enable(await raft.active(), source, address, { token });
-  const first = await pulled(raft.sites);
+  await enable(await raft.serving(), source, address, { token });
+  const first = await pulled(raft.servers);
   assert.equal(await healthOf(first.node), 472);
   assert.match(
     (await first.call('POST', `${DR}/secondary/promote`, {}, promoter)).text,
@@ -197,20 +183,19 @@ test('Vault Agent keeps working when its Vault is killed, and the standby is pro
   await source.restart();
   await activeOf([source]);
   await source.must('POST', 'sys/rotate', {});
-  await pulled(raft.sites);
+  await pulled(raft.servers);
   await first.node.stop('SIGKILL');
-  await pulled(raft.sites);
+  await pulled(raft.servers);
   await first.node.start();
 
   const lease = await source.must('GET', 'database/creds/app');
   const shortLived = { token: await orphan('app', { ttl: lease.lease_duration }) };
   const expired = setTimeout(lease.lease_duration * 1000);
   const safe = acknowledged;
-  const standby = await pulled(raft.sites);
+  const standby = await pulled(raft.servers);
   await source.must('POST', 'sys/leases/renew', { lease_id: lease.lease_id, increment: '1h' });
   await source.node.stop('SIGKILL');
-  load.abort();
-  await writing;
+  await load.stop();
   const { connections } = live;
   proxy.forwardTo(standby.node.apiPort);
   await expired;
@@ -221,10 +206,10 @@ test('Vault Agent keeps working when its Vault is killed, and the standby is pro
   await standby.must('POST', 'auth/token/renew-self', {}, shortLived);
   await standby.must('POST', 'sys/leases/renew', { lease_id: lease.lease_id, increment: '1h' });
   assert.ok(await database.letsIn(lease.data));
-  const { keys } = (await standby.must('GET', 'secret/metadata/load?list=true')).data;
+  const { keys } = await standby.read('secret/metadata/load?list=true');
   assert.ok(safe > 0 && keys.length >= safe);
-  assert.equal(await get(standby, `load/${keys.length - 1}`), keys.length - 1);
-  await put(standby, 'app', 'two');
+  assert.equal(await standby.get(`load/${keys.length - 1}`), keys.length - 1);
+  await standby.put('app', 'two');
   await agent.renders('two');
   await standby.must('POST', 'auth/token/renew-self', {}, { token: agent.token() });
   assert.equal(agent.log().match(/auth\.handler: authenticating/g)?.length, 1, agent.log());
@@ -232,7 +217,7 @@ test('Vault Agent keeps working when its Vault is killed, and the standby is pro
 
 test('the standby of OpenBao follows a root rotation and a rekey, passes a drill, and cuts over without loss', async (t) => {
   const [source, standby] = await Promise.all([startSource(t, 'openbao'), startSite(t, 'standby')]);
-  await mountSecrets(source);
+  await mountAndWrite(source);
   const login = await appRole(source, await grant(source, 'snapshots', 'sys/storage/raft/snapshot', 'read'));
   await enable(standby, source, source.node.address, login);
   await pulled([standby]);
@@ -250,7 +235,7 @@ test('the standby of OpenBao follows a root rotation and a rekey, passes a drill
   await standby.restart();
   await pulled([standby]);
 
-  const operator = { token: await operationToken(standby) };
+  const operator = { token: await standby.operationToken() };
   const checks = [{ path: 'secret/data/app', token: source.rootToken, expect: { 'data.data.value': 'one' } }];
   await standby.must('POST', `${DR}/drill/start`, { checks }, operator);
   const drill = await until('the drill ends', async () =>
@@ -271,7 +256,7 @@ test('the standby of OpenBao follows a root rotation and a rekey, passes a drill
       (await standby.must('GET', `${DR}/reports`, undefined, OPEN)).data.reports[0]?.steps[1].state ===
       'done',
   );
-  await put(source, 'app', 'two');
+  await source.put('app', 'two');
   const { raft_applied_index } = await source.must('GET', 'sys/leader');
   await until(
     'the late write arrives',
@@ -282,5 +267,5 @@ test('the standby of OpenBao follows a root rotation and a rekey, passes a drill
   await insist(source, 'sys/seal', {});
   const { written_after, summary } = await switchover;
   assert.equal(written_after, 'no', summary);
-  assert.equal(await get(standby, 'app'), 'two');
+  assert.equal(await standby.get('app'), 'two');
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExportReport } from '@holdfast/api/export-status';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { type CliResult, runCli } from '../../../tools/cluster/cli.ts';
-import type { Site } from '../../acceptance/site.ts';
 
 export const TARGETS = ['vault-2.0.1', 'openbao'] as const;
 

@@ -1,6 +1,7 @@
 /** Writers whose values are large enough that the engine flushes and compacts. */
+
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { inParallel } from '../../../tools/cluster/load.ts';
-import type { Site } from '../../acceptance/site.ts';
 import type { Acknowledged } from './recording.ts';
 
 const VALUE_BYTES = 6000;

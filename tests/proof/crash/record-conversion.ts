@@ -7,9 +7,9 @@ import { readCurrent, readHead } from '../../../core/src/storage/ledger/layout/g
 import { RowKeys } from '../../../core/src/storage/ledger/layout/rows.ts';
 import { nodeCrypto } from '../../../server/src/crypto/node-crypto.ts';
 import { openLevelEngine } from '../../../server/src/storage/level.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { ClusterNode } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
 import type { Recording } from './recording.ts';
 import { DISK_MIB, Tracer } from './traced.ts';

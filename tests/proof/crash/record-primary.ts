@@ -3,8 +3,8 @@
  * of a primary, checkpoints, and starts after a kill and after a stop.
  */
 
+import { type Cleanup, type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { type Cleanup, type Site, startSite } from '../../acceptance/site.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
 import { LargeWrites } from './large-writes.ts';
 import type { Mode, Recording, RoleChange } from './recording.ts';
@@ -16,7 +16,7 @@ export async function recordPrimary(t: Cleanup, output: string, writes: number):
   const tracer = new Tracer(output, dataFolder);
   const site = await startSite(t, 'recorded', { shares: 1, threshold: 1, dataFolder, launch: tracer.launch });
   const initialized = Date.now();
-  await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await site.mountSecrets();
   const load = new LargeWrites(() => site);
   const roles: RoleChange[] = [];
   const changeRole = async (mode: Mode, path: string): Promise<void> => {

@@ -1,7 +1,7 @@
 /** Records a former primary with unreplicated writes, from its demotion until it follows the cluster that has replaced it. */
 
+import { type Cleanup, follow, rejoin, startSite } from '../../../tools/cluster/builder.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { type Cleanup, follow, promote, rejoin, startSite } from '../../acceptance/site.ts';
 import { demoteFenced, fenced } from '../../chaos/failover-steps.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
 import { LargeWrites } from './large-writes.ts';
@@ -15,7 +15,7 @@ export async function recordRejoin(t: Cleanup, output: string, writes: number): 
     startSite(t, 'recorded', { shares: 1, threshold: 1, dataFolder }),
     startSite(t, 'successor', { shares: 1, threshold: 1 }),
   ]);
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await a.mountSecrets();
   let active = a;
   const load = new LargeWrites(() => active);
   await load.upTo(Math.floor(writes / 4));
@@ -24,7 +24,7 @@ export async function recordRejoin(t: Cleanup, output: string, writes: number): 
   await load.upTo(Math.floor(writes / 3));
   await a.node.stop('SIGKILL');
   await b.resume();
-  await promote(b);
+  await b.promote();
   active = b;
   await load.upTo(writes);
   await a.resume();

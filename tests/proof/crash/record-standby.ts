@@ -3,17 +3,11 @@
  * continues as a primary.
  */
 
+import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { activate, type Cleanup, type Site, startSite } from '../../../tools/cluster/builder.ts';
+import { Load } from '../../../tools/cluster/load.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import {
-  activate,
-  activationToken,
-  type Cleanup,
-  operationToken,
-  promote,
-  type Site,
-  startSite,
-} from '../../acceptance/site.ts';
 import { smallDisk } from '../../chaos/small-disk.ts';
 import { LargeWrites } from './large-writes.ts';
 import type { Recording, RoleChange, SeenHead } from './recording.ts';
@@ -21,25 +15,18 @@ import { DISK_MIB, Tracer } from './traced.ts';
 
 const WATCH_MS = 20;
 
-/** Records the heads and Merkle roots that both sides report, until the returned function is called. */
-function watchHeads(a: Site, b: Site, heads: SeenHead[], roots: Map<number, string>): () => Promise<void> {
-  let watching = true;
-  const watch = async (site: Site, note: (status: Record<string, unknown>) => void) => {
-    while (watching) {
+/** Records the heads and Merkle roots that both sides report, until the load is stopped. */
+function watchHeads(a: Site, b: Site, heads: SeenHead[], roots: Map<number, string>): Load {
+  const load = new Load();
+  const watch = (site: Site, note: (status: AnyJson) => void) =>
+    load.repeat(async () => {
       await site.drStatus().then(note, () => undefined);
-      await new Promise((resolve) => setTimeout(resolve, WATCH_MS));
-    }
-  };
-  const both = Promise.all([
-    watch(a, (status) => roots.set(Number(status['last_wal']), String(status['merkle_root']))),
-    watch(b, (status) => {
-      if (status['mode'] === 'secondary') heads.push({ index: Number(status['last_wal']), time: Date.now() });
-    }),
-  ]);
-  return async () => {
-    watching = false;
-    await both;
-  };
+      await load.rest(WATCH_MS);
+    });
+  watch(a, (status) => roots.set(Number(status.last_wal), String(status.merkle_root)));
+  return watch(b, ({ mode, last_wal }) => {
+    if (mode === 'secondary') heads.push({ index: Number(last_wal), time: Date.now() });
+  });
 }
 
 /** Records a run with `writes` secrets on the primary; `output` is a file that does not exist yet. */
@@ -52,16 +39,14 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   ]);
   const initialized = Date.now();
   const own = { keys: b.keys, rootToken: b.rootToken };
-  const mountOf = (site: Site) =>
-    site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await Promise.all([mountOf(a), mountOf(b)]);
+  await Promise.all([a.mountSecrets(), b.mountSecrets()]);
   const ownLoad = new LargeWrites(() => b);
   await ownLoad.upTo(Math.floor(writes / 4));
   let active = a;
   const load = new LargeWrites(() => active);
   await load.upTo(Math.floor(writes / 3));
 
-  const token = await activationToken(a, 'recorded');
+  const token = await a.activationToken('recorded');
   const heads: SeenHead[] = [];
   const roots = new Map<number, string>();
   const roles: RoleChange[] = [];
@@ -71,22 +56,22 @@ export async function recordStandby(t: Cleanup, output: string, writes: number):
   await settled(a, b);
   roles.push({ passing: ['disabled', 'bootstrapping', 'secondary'], asked, settled: Date.now() });
 
-  const stopWatching = watchHeads(a, b, heads, roots);
+  const watching = watchHeads(a, b, heads, roots);
   await load.upTo(Math.floor(writes / 2));
   await a.restart('SIGKILL');
   await load.upTo(Math.floor((writes * 2) / 3));
   await settled(a, b);
-  await stopWatching();
+  await watching.stop();
   const { index } = heads.at(-1) ?? { index: 0 };
   if (index === 0) throw new Error('nobody saw a head of the standby');
   // From here on the DR secondary holds them all, so what its primary acknowledged earlier counts from now.
   const held = Date.now();
   const arrived = load.acknowledged.map((write) => ({ ...write, time: held }));
 
-  const operation = await operationToken(b);
+  const operation = await b.operationToken();
   await a.node.stop('SIGKILL');
   const promoting = Date.now();
-  await promote(b, operation);
+  await b.promote(operation);
   roles.push({ passing: ['secondary', 'primary'], asked: promoting, settled: Date.now() });
   active = b;
   await load.upTo(writes);

@@ -7,8 +7,8 @@ import { toBase64 } from '@holdfast/core/base/bytes';
 import { pem } from '@holdfast/core/base/x509/pem';
 import { Faults } from '../../../server/src/outside/testing/faults.ts';
 import { listening } from '../../../server/src/outside/testing/proxies.ts';
+import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { type Site, startSite } from '../../acceptance/site.ts';
 import { DATABASES, type Database } from './servers.ts';
 
 const ends: (() => Promise<void>)[] = [];
@@ -47,7 +47,7 @@ async function connect(database: Database, config: object = {}, role: object = {
 
 const revoke = ({ lease_id }: { lease_id: string }) =>
   site.call('PUT', 'sys/leases/revoke', { lease_id, sync: true });
-const staticCreds = async (name: string) => (await site.must('GET', `database/static-creds/${name}`)).data;
+const staticCreds = (name: string) => site.read(`database/static-creds/${name}`);
 
 for (const [kind, start] of Object.entries(DATABASES)) {
   describe(kind, () => {
@@ -105,7 +105,7 @@ for (const [kind, start] of Object.entries(DATABASES)) {
       await site.must('POST', `database/rotate-role/s${name}`);
       const logins = [app, first, await staticCreds(`s${name}`)].map(database.letsIn);
       assert.deepEqual(await Promise.all(logins), [false, false, true]);
-      assert.partialDeepStrictEqual((await site.must('GET', `database/status/${name}`)).data, {
+      assert.partialDeepStrictEqual(await site.read(`database/status/${name}`), {
         connected: true,
         lists_users: true,
       });
@@ -262,23 +262,19 @@ test('a restore, here or on a new server, finds the users and passwords that are
     rotation_period: '1h',
   });
   const file = join(site.node.folder, 'before.snap');
-  assert.equal((await site.cli(['operator', 'raft', 'snapshot', 'save', file])).status, 0);
+  await site.command('operator', 'raft', 'snapshot', 'save', file);
   await issue();
   await site.must('POST', `database/rotate-root/${name}`);
   await site.must('POST', 'database/rotate-role/restored');
   const { password } = await staticCreds('restored');
   for (const target of [site, await startSite(t, 'restored')]) {
-    assert.equal(
-      (await target.cli(['operator', 'raft', 'snapshot', 'restore', '-force', '-replace-original', file]))
-        .status,
-      0,
-    );
+    await target.command('operator', 'raft', 'snapshot', 'restore', '-force', '-replace-original', file);
     target.rootToken = site.rootToken;
     await target.unseal(site.keys);
-    assert.equal((await target.must('GET', 'database/static-creds/restored')).data.password, password);
+    assert.equal((await target.read('database/static-creds/restored')).password, password);
     await until(
       'the user is found',
-      async () => (await target.must('GET', `database/status/${name}`)).data.recovered_users === 1,
+      async () => (await target.read(`database/status/${name}`)).recovered_users === 1,
     );
   }
 });

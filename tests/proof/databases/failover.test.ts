@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { type Site, startPair } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { promote, type Site, startPair } from '../../acceptance/site.ts';
 import { DATABASES, type Database } from './servers.ts';
 
 const USERS = Number(process.env['USERS'] ?? 120);
@@ -104,14 +104,14 @@ test('after a crash failover every user ends, none ends early, and every passwor
   const lost = await each(async (kind) => {
     for (let round = 0; round < 3; round++) await a.must('POST', `database/rotate-root/${kind}`);
     await a.must('POST', `database/rotate-role/app-${kind}`);
-    const long = (await a.must('GET', `database/creds/long-${kind}`)).data;
+    const long = await a.read(`database/creds/long-${kind}`);
     staying.add(long.username);
-    return { long, app: (await a.must('GET', `database/static-creds/app-${kind}`)).data };
+    return { long, app: await a.read(`database/static-creds/app-${kind}`) };
   });
   await issue(a, issued, USERS / 2, () => a.node.stop('SIGKILL'));
   const crashTime = Date.now();
   await b.resume();
-  await promote(b, undefined, { force: true });
+  await b.promote(undefined, { force: true });
   const servedTime = Date.now();
   await issue(b, issued, USERS);
 
@@ -125,7 +125,7 @@ test('after a crash failover every user ends, none ends early, and every passwor
   );
   await each(async (kind, database) => {
     const { long, app } = lost[KINDS.indexOf(kind)] ?? assert.fail();
-    assert.equal((await b.must('GET', `database/static-creds/app-${kind}`)).data.password, app.password);
+    assert.equal((await b.read(`database/static-creds/app-${kind}`)).password, app.password);
     assert.deepEqual([await database.letsIn(app), await database.letsIn(long)], [true, true]);
     await b.must('PUT', `sys/leases/revoke-prefix/database/creds/long-${kind}`);
     assert.deepEqual(
@@ -135,7 +135,7 @@ test('after a crash failover every user ends, none ends early, and every passwor
     const late = issued
       .filter(({ name }) => name.toLowerCase().includes(kind.slice(0, 5)))
       .map(({ name, endMax }) => (missed.get(name) ?? 0) - endMax);
-    const { recovered_users } = (await b.must('GET', `database/status/${kind}`)).data;
+    const { recovered_users } = await b.read(`database/status/${kind}`);
     t.diagnostic(
       `${kind}: ${late.length} users, ${recovered_users} found without a lease, dropped at most ${Math.max(...late)} ms late`,
     );

@@ -1,27 +1,16 @@
-/** Debian's PostgreSQL, MariaDB and Redis, each started for one test file, behind one interface. All offer TLS. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import {
-  chownSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir, userInfo } from 'node:os';
+import { chownSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'iovalkey';
 import { createConnection } from 'mysql2/promise';
 import pg from 'pg';
-import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { type TlsFiles, writeTlsFiles } from '../../../tools/cluster/certificates.ts';
-import { until } from '../../../tools/cluster/node.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { startDatabase } from '../../../tools/cluster/postgresql.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { must, needPrograms } from '../../../tools/need.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 /** Credentials as the secrets engine returns them. */
 export type Credentials = {
@@ -53,8 +42,7 @@ const host = '127.0.0.1';
 export const DATABASES = { postgresql: startPostgresql, mariadb: startMariadb, redis: startRedis };
 
 export async function startPostgresql(t: Cleanup): Promise<Database> {
-  const server = await PostgresqlServer.start();
-  t.after(() => server[Symbol.asyncDispose]());
+  const server = await startDatabase(t);
   const tls = await writeTlsFiles(server.folder);
   const { uid, gid } = statSync(server.data);
   chownSync(tls.keyFile, uid, gid);
@@ -192,20 +180,10 @@ async function startRedis(t: Cleanup): Promise<Database> {
 
 async function prepare(t: Cleanup, program: string) {
   needPrograms(program);
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-database-'));
-  async function start(args: readonly string[], ask: () => Promise<unknown>): Promise<void> {
-    const child = spawn(program, args, { stdio: 'ignore' });
-    const ended = once(child, 'exit');
-    t.after(async () => {
-      child.kill('SIGKILL');
-      await ended;
-      rmSync(folder, { recursive: true, force: true });
-    });
-    await until(`${program} answers`, () => {
-      if (child.exitCode !== null) throw new Error(`${program} ended with ${child.exitCode}`);
-      return succeeds(ask());
-    });
-  }
+  const workspace = new Workspace(t, 'database');
+  const { folder } = workspace;
+  const start = (args: readonly string[], ask: () => Promise<unknown>) =>
+    new Daemon(workspace, [program, ...args]).start(ask);
   return { folder, port: await freePort(), tls: await writeTlsFiles(folder), start };
 }
 

@@ -1,7 +1,6 @@
 /** Two hardened servers in this process, each a site of one voter, and runs of `deploy up` that die at a chosen request. */
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { ADMIN_POLICY, ON_CALL_POLICY } from '../../../api/src/operator-policies.ts';
@@ -25,6 +24,7 @@ import { type RunningServer, startServer } from '../../../server/src/start-serve
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { ClusterNode } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 
 /** Whether the run dies before the server gets this request, or before its response arrives. */
 export type Dies = (request: NodeRequest, moment: 'before' | 'after') => boolean;
@@ -33,13 +33,11 @@ export type Dies = (request: NodeRequest, moment: 'before' | 'after') => boolean
 class Killed extends Error {}
 
 export async function smallPair(t: TestContext, seal: 'shamir' | 'static') {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-up-'));
+  const workspace = new Workspace(t, 'up');
+  const { folder } = workspace;
   const servers = new Map<ClusterNode, RunningServer>();
-  t.after(async () => {
-    await Promise.all([...servers.values()].map((server) => server.stop()));
-    rmSync(folder, { recursive: true, force: true });
-  });
-  const write = (name: string, text: string) => writeFileSync(join(folder, name), text);
+  workspace.after(async () => void (await Promise.all([...servers.values()].map((server) => server.stop()))));
+  const write = (name: string, text: string) => void workspace.write(name, text);
   const { authority } = await writeTlsFiles(folder);
 
   async function restart(node: ClusterNode, data: 'kept' | 'wiped' = 'kept'): Promise<ClusterNode> {

@@ -14,6 +14,8 @@ import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { ENROLL_TEXT } from '../../../core/src/replication/link/enroll/texts.ts';
 import { LAYOUT } from '../../../server/src/deploy/layout.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
+import { runInProcess } from '../../../tools/cluster/cli-in-process.ts';
 import { type ClusterNode, until } from '../../../tools/cluster/node.ts';
 import { type Dies, smallPair } from './small-pair.ts';
 
@@ -30,13 +32,12 @@ function firstTimes(): (text: string) => boolean {
   return (text) => seen.size < seen.add(text).size;
 }
 
+async function cli(token: string, to: ClusterNode, line: string): Promise<void> {
+  expectExit(await runInProcess(line.split(' '), to.clientEnv(token)));
+}
+
 async function switchOver(pair: Pair, to: ClusterNode): Promise<void> {
-  const host = pretendedHost({ env: to.clientEnv(pair.read(LAYOUT.onCallToken)) });
-  assert.equal(
-    await run(host, 'holdfast', ['operator', 'dr', 'switchover', `-cluster=${to.name}`]),
-    0,
-    host.err(),
-  );
+  await cli(pair.read(LAYOUT.onCallToken), to, `operator dr switchover -cluster=${to.name}`);
   const former = to === pair.a ? pair.b : pair.a;
   await until(
     'the former primary follows',
@@ -332,12 +333,6 @@ test('the on-call token names its holder, and the smaller role fails over and re
   const admin = (await as<Login>('', 'auth/userpass/login/admin', { password })).auth.client_token;
   const own = await as<{ data: object }>(pair.read(LAYOUT.onCallToken), 'auth/token/lookup-self');
   assert.partialDeepStrictEqual(own.data, { display_name: 'token-on-call-alice' });
-  const cli = (token: string, to: typeof a, line: string) => {
-    const host = pretendedHost({ env: to.clientEnv(token) });
-    return run(host, 'holdfast', line.split(' ')).then((code) =>
-      assert.equal(code, 0, host.out() + host.err()),
-    );
-  };
 
   const body = { ttl: '720h', display_name: 'bob' };
   const token = (await as<Login>(admin, 'auth/token/create/on-call-failover', body)).auth.client_token;

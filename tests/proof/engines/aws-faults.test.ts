@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HttpFault } from '../../../server/src/outside/testing/faults.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { awsError, startIam } from '../../acceptance/iam.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 const THROTTLING = awsError(400, 'Throttling');
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { activatePerformance, type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
 import { ALLOW_ALL, startMoto } from '../moto.ts';
 
 const ONLY_LOOKS = ALLOW_ALL.replace('"*"', '"iam:List*"');
@@ -32,7 +32,7 @@ test('the AWS secrets engine against moto', async (t) => {
     members((await iam('ListAccessKeys', { UserName })).AccessKeyMetadata).map(
       ({ AccessKeyId }) => AccessKeyId,
     );
-  const read = async (site: Site, path: string) => (await site.must('GET', `aws/${path}`)).data;
+  const read = (site: Site, path: string) => site.read(`aws/${path}`);
   async function mount(site: Site, user: string): Promise<void> {
     const { accessKeyId: access_key, secretAccessKey: secret_key } = await moto.addUser(user);
     await site.must('POST', 'sys/mounts/aws', { type: 'aws' });
@@ -56,11 +56,7 @@ test('the AWS secrets engine against moto', async (t) => {
       'iam_groups=staff',
       'iam_tags=a=b c',
     ];
-    assert.equal(
-      (await a.cli(['write', 'aws/roles/full', 'credential_type=iam_user', 'user_path=/apps/', ...role]))
-        .status,
-      0,
-    );
+    await a.command('write', 'aws/roles/full', 'credential_type=iam_user', 'user_path=/apps/', ...role);
     const { data, lease_id } = await a.must('GET', 'aws/creds/full');
     const [{ UserName, Path }] = (await dynamicUsers()) as [AnyJson];
     assert.deepEqual(
@@ -103,7 +99,7 @@ test('the AWS secrets engine against moto', async (t) => {
       assert.match(String((await a.must('POST', 'aws/config/rotate-root')).warnings), /is still valid/);
       await a.node.stop('SIGKILL');
       await b.resume();
-      await promote(b);
+      await b.promote();
       await until(
         'the user has a lease',
         async () => (await b.call('LIST', 'sys/leases/lookup/aws/creds/reader')).status === 200,
@@ -119,24 +115,13 @@ test('the AWS secrets engine against moto', async (t) => {
     'a performance secondary forwards a rotation, and creates users while its primary is down',
     async (t) => {
       const [primary, secondary] = await Promise.all([startSite(t, 'eu'), startSite(t, 'us')]);
-      const set = 'sys/replication/performance';
       await mount(primary, 'regional');
-      await primary.must('POST', 'sys/policies/acl/aws', {
-        policy: 'path "*" { capabilities = ["read", "update", "sudo"] }',
-      });
+      await primary.putPolicy('aws', 'path "*" { capabilities = ["read", "update", "sudo"] }');
       await primary.must('POST', 'sys/auth/userpass', { type: 'userpass' });
       await primary.must('POST', 'auth/userpass/users/ann', { password: 'p', policies: 'aws' });
-      await primary.must('POST', `${set}/primary/enable`, {});
-      const { token } = (await primary.must('POST', `${set}/primary/secondary-token`, { id: 'us' }))
-        .wrap_info;
-      await secondary.must('POST', `${set}/secondary/enable`, { token, ca_file: primary.node.tls.caFile });
+      await activatePerformance(primary, secondary);
       secondary.rootToken = await until('a login works', async () => {
-        const { json } = await secondary.call(
-          'POST',
-          'auth/userpass/login/ann',
-          { password: 'p' },
-          { token: '' },
-        );
+        const { json } = await secondary.tryLogin('auth/userpass/login/ann', { password: 'p' });
         return json?.auth?.client_token;
       });
       const { access_key } = (await secondary.must('POST', 'aws/config/rotate-root')).data;

@@ -1,13 +1,17 @@
 /** GitHub logins on real servers, against a stand-in on loopback. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
-import { runCli } from '../../../tools/cluster/cli.ts';
-import { settled } from '../../../tools/cluster/settled.ts';
+import {
+  failOver,
+  joinPerformanceSet,
+  type Site,
+  startPair,
+  startSite,
+} from '../../../tools/cluster/builder.ts';
+import { expectExit, runCli } from '../../../tools/cluster/cli.ts';
 import { serveOutside } from '../../acceptance/outside.ts';
-import { joinPerformanceSet, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
 
 const LOGIN = ['POST', 'auth/github/login', { token: ANNS_TOKEN }, { token: '' }] as const;
 
@@ -17,7 +21,7 @@ async function setUp(t: TestContext, site: Site) {
   await site.must('POST', 'sys/auth/github', { type: 'github' });
   await site.must('POST', 'auth/github/config', { organization: 'acme', base_url: github.url });
   await site.must('POST', 'auth/github/map/teams/dev', { value: 'dev' });
-  const { accessor } = (await site.must('GET', 'sys/auth/github')).data;
+  const { accessor } = await site.read('sys/auth/github');
   const { id } = (await site.must('POST', 'identity/group', { type: 'external', policies: 'new' })).data;
   await site.must('POST', 'identity/group-alias', {
     name: 'new',
@@ -39,14 +43,10 @@ async function expectRenewals(site: Site, { ann }: ReturnType<typeof testGitHub>
 test('a token of the command line is renewed after a promotion, and the audit log has no GitHub token', async (t) => {
   const { a, b } = await startPair(t);
   const github = await setUp(t, a);
-  const log = join(a.node.folder, 'audit.log');
-  await a.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: log } });
+  const log = await a.auditToFile();
   const env = { ...a.node.clientEnv(''), VAULT_AUTH_GITHUB_TOKEN: ANNS_TOKEN };
-  const login = await runCli(['login', '-method=github', '-token-only'], { env });
-  assert.equal(login.status, 0, login.stderr);
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b);
+  const login = expectExit(await runCli(['login', '-method=github', '-token-only'], { env }));
+  await failOver(a, b);
   assert.deepEqual((await b.call(...LOGIN)).json.auth.policies, ['default', 'dev']);
   await expectRenewals(b, github, login.stdout.trim());
   assert.match(readFileSync(log, 'utf8'), /"display_name":"github-Ann"/);
@@ -57,12 +57,12 @@ test('a performance secondary logs members in, renews their tokens, and forwards
   const [primary, secondary] = await Promise.all([startSite(t, 'eu'), startSite(t, 'us')]);
   const github = await setUp(t, primary);
   const policy = 'path "auth/github/*" { capabilities = ["create", "update"] }';
-  await primary.must('PUT', 'sys/policies/acl/dev', { policy });
+  await primary.putPolicy('dev', policy);
   await joinPerformanceSet(primary, secondary);
   const token: string = (await secondary.call(...LOGIN)).json.auth.client_token;
   await expectRenewals(secondary, github, token);
   await secondary.call('POST', 'auth/github/map/users/bob', { value: 'b' }, { token });
   await secondary.call('POST', 'auth/github/config', { organization: 'rival' }, { token });
-  assert.equal((await primary.must('GET', 'auth/github/map/users/bob')).data.value, 'b');
-  assert.equal((await primary.must('GET', 'auth/github/config')).data.organization_id, RIVAL);
+  assert.equal((await primary.read('auth/github/map/users/bob')).value, 'b');
+  assert.equal((await primary.read('auth/github/config')).organization_id, RIVAL);
 });

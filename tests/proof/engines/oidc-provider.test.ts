@@ -1,12 +1,16 @@
 /** Real relying parties of the OIDC provider: openid-client from npm, and the oidc auth method. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import * as openid from 'openid-client';
-import { runCli } from '../../../tools/cluster/cli.ts';
-import { settled } from '../../../tools/cluster/settled.ts';
-import { joinPerformanceSet, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
+import {
+  failOver,
+  joinPerformanceSet,
+  type Site,
+  startPair,
+  startSite,
+} from '../../../tools/cluster/builder.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
 
 const OIDC = 'identity/oidc';
 const CALLBACK = 'http://127.0.0.1:8250/oidc/callback';
@@ -27,7 +31,7 @@ async function setUp(site: Site): Promise<Credentials> {
 async function addClient(site: Site, name: string, settings: object = {}): Promise<Credentials> {
   const usual = { redirect_uris: CALLBACK, assignments: 'allow_all' };
   await site.must('POST', `${OIDC}/client/${name}`, { ...usual, ...settings });
-  return (await site.must('GET', `${OIDC}/client/${name}`)).data;
+  return site.read(`${OIDC}/client/${name}`);
 }
 
 async function logIn(site: Site): Promise<{ readonly client_token: string; readonly entity_id: string }> {
@@ -76,8 +80,7 @@ async function relyingParty(serving: () => Site, clientId: string, auth: openid.
 
 test('openid-client and the oidc auth method log in on request workers, and no secret is logged', async (t) => {
   const site = await startSite(t, 'provider', { extraConfig: 'request_workers = 2' });
-  const auditFile = join(site.node.folder, 'audit.log');
-  await site.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: auditFile } });
+  const auditFile = await site.auditToFile();
   const { client_id: id, client_secret: secret } = await setUp(site);
   const native = await addClient(site, 'native', { client_type: 'public' });
   const basic = await relyingParty(() => site, id, openid.ClientSecretBasic(secret));
@@ -123,9 +126,7 @@ test('an application keeps working through a promotion, and no code from before 
   const app = await relyingParty(() => serving, id, openid.ClientSecretBasic(secret));
   const tokens = await app.expectLogin();
   const exchange = await app.begin();
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b);
+  await failOver(a, b);
   serving = b;
   await assert.rejects(exchange(), { error: 'invalid_grant' });
   const user = await openid.fetchUserInfo(app.config, tokens.access_token, tokens.claims()?.sub ?? '');
@@ -142,10 +143,9 @@ test('an imported client keeps its credentials, and logs in on a performance sec
   const { client_id: id, client_secret: secret } = await setUp(source);
   await source.must('POST', `${OIDC}/provider/pinned`, { issuer: 'https://id.test' });
   const from = [`-source-address=${source.node.address}`, `-source-ca-cert=${source.node.tls.caFile}`];
-  const env = { ...primary.node.clientEnv(primary.rootToken), VAULT_SOURCE_TOKEN: source.rootToken };
-  const imported = await runCli(['operator', 'import', ...from], { env });
-  assert.equal(imported.status, 0, imported.stdout + imported.stderr);
-  assert.match((await primary.must('GET', `${OIDC}/provider/pinned`)).data.issuer, /^https:\/\/id\.test\/v1/);
+  const env = { VAULT_SOURCE_TOKEN: source.rootToken };
+  expectExit(await primary.cli(['operator', 'import', ...from], { env }));
+  assert.match((await primary.read(`${OIDC}/provider/pinned`)).issuer, /^https:\/\/id\.test\/v1/);
   await primary.must('POST', 'auth/userpass/users/ann/password', { password: 'x' });
   await (await relyingParty(() => primary, id, openid.ClientSecretPost(secret))).expectLogin();
 

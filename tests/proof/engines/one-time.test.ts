@@ -1,9 +1,9 @@
 /** The engines for SSH and TOTP across a promotion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { rejoin, startPair } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { promote, rejoin, startPair } from '../../acceptance/site.ts';
 
 test('a promoted cluster signs with the same CA, and refuses the passwords and codes that were spent', async (t) => {
   const { a, b } = await startPair(t);
@@ -23,14 +23,14 @@ test('a promoted cluster signs with the same CA, and refuses the passwords and c
     await a.must('POST', 'totp/keys/used', { generate: true, issuer: 'i', account_name: 'a', period: '1h' })
   ).data;
   await a.must('POST', 'totp/keys/unused', { url });
-  const code = (await a.must('GET', 'totp/code/used')).data;
+  const code = await a.read('totp/code/used');
   await a.must('POST', 'totp/code/used', code);
   await settled(a, b);
   await b.node.stop('SIGKILL');
   await a.must('POST', 'ssh/verify', { otp: late.data.key });
   await a.node.stop('SIGKILL');
   await b.resume();
-  await promote(b);
+  await b.promote();
 
   assert.equal((await b.call('GET', 'ssh/public_key', undefined, { token: '' })).text, public_key);
   const { signed_key } = (await b.must('POST', 'ssh/issue/ca', { key_type: 'ec', valid_principals: 'alice' }))
@@ -50,8 +50,7 @@ test('a promoted cluster signs with the same CA, and refuses the passwords and c
   await rejoin(a, b, 'back');
   await until(
     'the set is reviewed',
-    async () =>
-      (await b.must('GET', 'sys/replication/dr/put-back')).data.sets[0]?.unapplied_revocations?.length === 0,
+    async () => (await b.read('sys/replication/dr/put-back')).sets[0]?.unapplied_revocations?.length === 0,
   );
   assert.equal((await b.call('POST', 'ssh/verify', { otp: late.data.key })).status, 400);
 });

@@ -3,11 +3,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { numberOf, parsed, serialsOn, WEB } from '@holdfast/core/testing/backends/pki';
-import { run } from '../../../cli/src/run.ts';
-import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
+import { type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
+import { runInProcess } from '../../../tools/cluster/cli-in-process.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { operationToken, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
 
 const issue = (site: Site) => site.must('POST', 'pki/issue/web', { common_name: 'a.example.com' });
 const crl = async (site: Site) =>
@@ -28,13 +27,13 @@ test('the promoted cluster issues under the same root, and lists the revocations
   const lost = await crl(a);
   await a.node.stop('SIGKILL');
   await b.resume();
-  await promote(b, await operationToken(b));
+  await b.promote();
 
   assert.deepEqual(serialsOn(await crl(b)), serialsOn(before));
   assert.ok(numberOf(await crl(b)) > numberOf(lost));
   assert.ok(parsed((await issue(b)).data).verify(parsed(root.data).publicKey));
   await b.must('PUT', 'sys/leases/revoke', { lease_id: leased.lease_id });
-  assert.equal((await b.call('GET', `pki/cert/${stranded.data.serial_number}`)).status, 404);
+  assert.equal(await b.statusOf(`pki/cert/${stranded.data.serial_number}`), 404);
   await b.must('POST', 'pki/revoke', { certificate: stranded.data.certificate });
   assert.deepEqual(
     serialsOn(await crl(b)),
@@ -48,7 +47,7 @@ test('the promoted cluster issues under the same root, and lists the revocations
   await b.must('POST', 'pki/tidy', { tidy_cert_store: true, safety_buffer: '1s' });
   await until(
     'tidy has removed the expired certificate',
-    async () => (await b.must('GET', 'pki/tidy-status')).data.cert_store_deleted_count === 1,
+    async () => (await b.read('pki/tidy-status')).cert_store_deleted_count === 1,
   );
 });
 
@@ -60,13 +59,10 @@ test('CRL numbers go on rising when a snapshot is restored, here and on another 
   const numbers: bigint[] = [];
   const look = async (at: Site) => {
     for (const path of ['crl', 'delta-crl'])
-      numbers.push(numberOf((await at.must('GET', `pki/cert/${path}`)).data.certificate));
+      numbers.push(numberOf((await at.read(`pki/cert/${path}`)).certificate));
   };
   const file = join(site.node.folder, 'pki.snap');
-  const snapshot = async (at: Site, ...args: string[]) => {
-    const { status, stderr } = await at.cli(['operator', 'raft', 'snapshot', ...args, file]);
-    assert.equal(status, 0, stderr);
-  };
+  const snapshot = (at: Site, ...args: string[]) => at.command('operator', 'raft', 'snapshot', ...args, file);
   await look(site);
   assert.deepEqual(numbers, [1n, 2n]);
   await snapshot(site, 'save');
@@ -90,10 +86,10 @@ test('CRL numbers go on rising when a snapshot is restored, here and on another 
 test('the pki commands build a hierarchy, and check it', async (t) => {
   const site = await startSite(t, 'pki');
   const pki = async (verb: string, ...args: readonly string[]) => {
-    const host = pretendedHost({ env: site.node.clientEnv(site.rootToken) });
-    const code = await run(host, 'holdfast', ['pki', verb, '-format=json', ...args]);
-    assert.notEqual(host.out(), '', host.err());
-    return { code, json: JSON.parse(host.out()) };
+    const env = site.node.clientEnv(site.rootToken);
+    const { status, stdout, stderr } = await runInProcess(['pki', verb, '-format=json', ...args], env);
+    assert.notEqual(stdout, '', stderr);
+    return { code: status, json: JSON.parse(stdout) };
   };
   for (const mount of ['pki', 'sub']) await site.must('POST', `sys/mounts/${mount}`, { type: 'pki' });
   await site.must('POST', 'pki/root/generate/internal', {
@@ -136,9 +132,7 @@ test('the pki commands build a hierarchy, and check it', async (t) => {
   const listed = await pki('list-intermediates', '-use_names', 'pki/issuer/root');
   assert.deepEqual([listed.json['sub/issuer/a'], listed.json['sub/issuer/b']], [true, false]);
 
-  await site.must('PUT', 'sys/policies/acl/wide', {
-    policy: 'path "pki/sign*" { capabilities = ["update"] }',
-  });
+  await site.putPolicy('wide', 'path "pki/sign*" { capabilities = ["update"] }');
   await site.must('POST', 'pki/roles/web', WEB);
   await issue(site);
   const { code, json } = await pki('health-check', 'pki');

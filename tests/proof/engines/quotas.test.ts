@@ -1,9 +1,14 @@
 /** Lease count quotas on real servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import {
+  failOver,
+  joinPerformanceSet,
+  type Site,
+  startPair,
+  startSite,
+} from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { settled } from '../../../tools/cluster/settled.ts';
-import { joinPerformanceSet, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
 import { metricsOf } from '../../acceptance/workers/server.ts';
 
 const QUOTA = 'sys/quotas/lease-count/logins';
@@ -15,7 +20,7 @@ async function withQuota(site: Site): Promise<void> {
     bind_secret_id: false,
     token_bound_cidrs: '127.0.0.0/8',
   });
-  assert.equal((await site.cli(['write', QUOTA, 'path=auth/approle', 'max_leases=25'])).status, 0);
+  await site.command('write', QUOTA, 'path=auth/approle', 'max_leases=25');
 }
 
 /** Returns how many of `count` concurrent logins succeed. */
@@ -33,9 +38,7 @@ test('the leases of the former primary count after a promotion', async (t) => {
   const { a, b } = await startPair(t);
   await withQuota(a);
   assert.equal(await admitted(a, 10), 10);
-  await settled(a, b);
-  await a.node.stop('SIGKILL');
-  await promote(b);
+  await failOver(a, b);
   assert.equal(await admitted(b, 40), 15);
 });
 
@@ -48,7 +51,7 @@ test('each cluster of a performance replication set has the whole limit, also on
   assert.equal(await admitted(primary, 80), 25);
   await primary.must('POST', 'sys/mounts/kv', { type: 'kv' });
   const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
-  await primary.must('PUT', 'sys/policies/acl/all', { policy });
+  await primary.putPolicy('all', policy);
   await primary.must('POST', 'auth/approle/role/web', { token_policies: ['all'] });
   await joinPerformanceSet(primary, secondary);
   const { auth } = await secondary.must('POST', 'auth/approle/login', { role_id: 'web' });
@@ -60,7 +63,7 @@ test('each cluster of a performance replication set has the whole limit, also on
   await until('a worker of the secondary reads a forwarded write', async () => {
     await secondary.must('POST', 'kv/x', { n: ++n });
     const before = await onWorkers();
-    assert.deepEqual((await secondary.must('GET', 'kv/x')).data, { n });
+    assert.deepEqual(await secondary.read('kv/x'), { n });
     return (await onWorkers()) === before + 1;
   });
 });

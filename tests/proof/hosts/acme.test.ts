@@ -4,22 +4,22 @@ import { execFile } from 'node:child_process';
 import { randomInt, X509Certificate } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
 import { validation } from '@holdfast/server/outside/validation';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { needPrograms, needRoot } from '../../../tools/need.ts';
-import { startSite } from '../../acceptance/site.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 
 const [A, TXT] = [1, 16];
 
 /** Every name has one address of the loopback network. A file in the folder is the TXT record of its name. */
 async function zone(t: TestContext) {
   needRoot('the challenges of ACME go to ports 80 and 443');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-acme-'));
+  const folder = scratchFolder(t, 'holdfast-acme-');
   const address = [127, randomInt(1, 255), randomInt(1, 255), randomInt(1, 255)];
   const recordOf = (type: number, file: string) => {
     if (type === A) return address;
@@ -38,10 +38,7 @@ async function zone(t: TestContext) {
     server.send(Buffer.from([...head, ...query.subarray(12, at + 5), ...answer]), from.port, from.address);
   });
   await once(server.bind(0, '127.0.0.1'), 'listening');
-  t.after(() => {
-    server.close();
-    rmSync(folder, { recursive: true });
-  });
+  t.after(() => server.close());
   return { folder, address: address.join('.'), resolver: `127.0.0.1:${server.address().port}` };
 }
 
@@ -90,7 +87,7 @@ test('lego binds an external account, passes all three challenges, and renews an
   const second = saved('web.test').serialNumber;
   assert.notEqual(second, first);
   await lego('--domains web.test revoke');
-  assert.ok((await site.must('GET', `pki/cert/${second}`)).data.revocation_time > 0);
+  assert.ok((await site.read(`pki/cert/${second}`)).revocation_time > 0);
 });
 
 test('fetching a challenge page follows redirects, and ends at a disallowed address, a loop, another port and a long page', async (t) => {

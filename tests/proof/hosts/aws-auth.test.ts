@@ -5,21 +5,20 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { DocumentSigner } from '@holdfast/core/backends/auth/aws/testing/signer';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { runCli } from '../../../tools/cluster/cli.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
-import { until } from '../../../tools/cluster/node.ts';
-import { settled } from '../../../tools/cluster/settled.ts';
-import { needVault } from '../../../tools/need.ts';
 import {
   joinPerformanceSet,
-  promote,
   rejoin,
   type Site,
   startPair,
   startSite,
-} from '../../acceptance/site.ts';
+} from '../../../tools/cluster/builder.ts';
+import { expectExit, runCli, sourceEnv } from '../../../tools/cluster/cli.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
+import { until } from '../../../tools/cluster/node.ts';
+import { settled } from '../../../tools/cluster/settled.ts';
+import { needVault } from '../../../tools/need.ts';
 import { type Moto, startMoto } from '../moto.ts';
-import { vaultServer } from './vault-server.ts';
+import { vaultServer } from './openbao/beside.ts';
 
 type Server = { must(method: string, path: string, body?: object): Promise<AnyJson> };
 
@@ -104,7 +103,7 @@ test('AWS logins', async (suite) => {
       await renew(a, host.client_token);
       await a.node.stop('SIGKILL');
       await b.resume();
-      await promote(b);
+      await b.promote();
       for (const { client_token } of [person, host]) await renew(b, client_token);
       assert.match((await b.call(...ec2Login(0, 'other'))).text, /client nonce mismatch/);
       await b.must(...ec2Login(0, 'first'));
@@ -113,7 +112,7 @@ test('AWS logins', async (suite) => {
       await rejoin(a, b, 'back');
       await until(
         'the set is known',
-        async () => (await b.must('GET', 'sys/replication/dr/put-back')).data.sets.length > 0,
+        async () => (await b.read('sys/replication/dr/put-back')).sets.length > 0,
       );
       assert.match((await b.call(...ec2Login(1, 'lost'))).text, /deny listed/);
       await tag(b, 1);
@@ -125,7 +124,7 @@ test('AWS logins', async (suite) => {
     const [eu, us] = await Promise.all([startSite(t, 'eu'), startSite(t, 'us')]);
     await setUp(eu);
     const policy = 'path "auth/aws/*" { capabilities = ["create", "update", "delete"] }';
-    await eu.must('PUT', 'sys/policies/acl/people', { policy });
+    await eu.putPolicy('people', policy);
     await eu.must(...ec2Login(0, 'eu'));
     await joinPerformanceSet(eu, us);
     await renew(us, (await us.must(...ec2Login(0, 'us'))).auth.client_token);
@@ -148,14 +147,7 @@ test('AWS logins', async (suite) => {
       await setUp(vault);
       const before = (await vault.must(...ec2Login(0, 'first'))).auth;
       await vault.must('POST', `auth/aws/roletag-denylist/${btoa(await tag(vault, 1))}`, {});
-      const source = {
-        VAULT_SOURCE_ADDR: vault.address,
-        VAULT_SOURCE_CACERT: vault.caFile,
-        VAULT_SOURCE_TOKEN: vault.rootToken,
-      };
-      const env = { ...site.node.clientEnv(site.rootToken), ...source };
-      const imported = await runCli(['operator', 'import', '-source-raw'], { env });
-      assert.equal(imported.status, 0, imported.stdout + imported.stderr);
+      expectExit(await site.cli(['operator', 'import', '-source-raw'], { env: sourceEnv(vault) }));
       assert.match((await site.call(...ec2Login(0, 'other'))).text, /client nonce mismatch/);
       assert.match((await site.call(...ec2Login(1, 'first'))).text, /deny listed/);
       const { auth } = await site.must(...ec2Login(0, 'first'));

@@ -1,10 +1,7 @@
 /** Backups into a real S3 server over TLS that checks signatures, and drills, as operators run them. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
@@ -14,18 +11,21 @@ import { Bucket } from '@holdfast/server/backup/s3/bucket';
 import { s3Client } from '@holdfast/server/backup/s3/client';
 import { PART_BYTES } from '@holdfast/server/backup/s3/transport';
 import { withVariables } from '@holdfast/server/outside/testing/proxies';
+import { type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
-import { runCli } from '../../../tools/cluster/cli.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needMinio, needPrograms } from '../../../tools/need.ts';
-import { get, operationToken, promote, put, type Site, startPair, startSite } from '../../acceptance/site.ts';
 
 process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
 
-const folder = mkdtempSync(join(tmpdir(), 'holdfast-bucket-'));
+const workspace = new Workspace({ after }, 'bucket');
+const { folder } = workspace;
 const address = `127.0.0.1:${await freePort()}`;
 const tls = await writeTlsFiles(folder);
 const AUTHORITY = `aws_s3_ca_certificate=@${tls.caFile}`;
@@ -44,51 +44,27 @@ const AWS = {
   AWS_SESSION_TOKEN: '',
 };
 const { signal } = new AbortController();
-const cleanup = new AsyncDisposableStack();
 
 before(async () => {
-  cleanup.defer(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'data'));
   const certs = join(folder, 'certs');
   cpSync(tls.certFile, join(certs, 'public.crt'));
   cpSync(tls.keyFile, join(certs, 'private.key'));
-  const minio = spawn(
-    needMinio(),
-    ['server', '--quiet', '--certs-dir', certs, '--address', address, join(folder, 'data')],
-    {
-      stdio: 'ignore',
-      env: {
-        HOME: folder,
-        MINIO_ROOT_USER: settings.aws_access_key_id,
-        MINIO_ROOT_PASSWORD: settings.aws_secret_access_key,
-        MINIO_BROWSER: 'off',
-        MINIO_UPDATE: 'off',
-      },
-    },
-  );
-  const ended = once(minio, 'exit');
-  cleanup.defer(async () => {
-    minio.kill('SIGKILL');
-    await ended;
-  });
-  await until('the bucket is made', () =>
-    s3Client(settings)
-      .send(new CreateBucketCommand({ Bucket: 'backups' }))
-      .then(
-        () => true,
-        () => false,
-      ),
-  );
+  const flags = ['--quiet', '--certs-dir', certs, '--address', address];
+  const env = {
+    HOME: folder,
+    MINIO_ROOT_USER: settings.aws_access_key_id,
+    MINIO_ROOT_PASSWORD: settings.aws_secret_access_key,
+    MINIO_BROWSER: 'off',
+    MINIO_UPDATE: 'off',
+  };
+  const minio = new Daemon(workspace, [needMinio(), 'server', ...flags, join(folder, 'data')], { env });
+  await minio.start(() => s3Client(settings).send(new CreateBucketCommand({ Bucket: 'backups' })));
 });
-
-after(() => cleanup.disposeAsync());
 
 /** The output of `operator dr`, which must end with `code`. */
 async function dr(site: Site, args: readonly string[], code = 0): Promise<string> {
-  const done = await runCli(['operator', 'dr', ...args], {
-    env: { ...site.node.clientEnv(site.rootToken), ...AWS },
-  });
-  assert.equal(done.status, code, done.stdout + done.stderr);
+  const done = expectExit(await site.cli(['operator', 'dr', ...args], { env: AWS }), code);
   return code === 0 ? done.stdout : done.stdout + done.stderr;
 }
 
@@ -133,11 +109,11 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
   assert.match(await dr(a, [...configure, 'aws_secret_access_key=wrong'], 2), /SignatureDoesNotMatch/);
   assert.match(await dr(a, [...configure, 'aws_s3_bucket=absent'], 2), /NoSuchBucket/);
   assert.ok(!(await dr(a, configure)).includes(AWS.AWS_SECRET_ACCESS_KEY));
-  await put(a, 'app', 'first');
+  await a.put('app', 'first');
   assert.match(await dr(a, ['backup', 'verify']), /the checksum matches/);
   await settled(a, b);
 
-  const token = await operationToken(b);
+  const token = await b.operationToken();
   const drill = ['drill', `-dr-token=${token}`];
   const file = join(folder, 'drill.json');
   const programs = [
@@ -150,7 +126,7 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
     /The drill passed/,
   );
   assert.match(await dr(b, [...drill, '-timeout=1s', '-exec=sleep 600'], 2), /FAILED +timed out/);
-  assert.equal(await get(a, 'app'), 'first');
+  assert.equal(await a.get('app'), 'first');
   assert.match(await dr(a, ['drill', 'verify', file]), /signature is valid/);
   const [, key] = /Public key: (\S+)/.exec(await dr(b, ['drill', 'list', `-dr-token=${token}`])) ?? [];
   writeFileSync(file, readFileSync(file, 'utf8').replace('"copy_ms": ', '"copy_ms": 1'));
@@ -161,17 +137,17 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
   );
 
   await a.node.stop('SIGKILL');
-  await promote(b, token);
-  await put(b, 'app', 'second');
+  await b.promote(token);
+  await b.put('app', 'second');
   const [time, { merkle_root }] = [new Date().toISOString(), await b.drStatus()];
   assert.match(await dr(b, ['backup', 'status']), /Last restore test +\d{4}/);
-  await put(b, 'app', 'mistake');
+  await b.put('app', 'mistake');
   const id = (await b.must('POST', 'sys/replication/dr/backup/load', { time })).data.snapshot_id;
   await until(
     'it is loaded',
-    async () => (await b.must('GET', `sys/storage/raft/snapshot-load/${id}`)).data.status !== 'loading',
+    async () => (await b.read(`sys/storage/raft/snapshot-load/${id}`)).status !== 'loading',
   );
-  assert.equal(await get(b, `app?read_snapshot_id=${id}`), 'second');
+  assert.equal(await b.get(`app?read_snapshot_id=${id}`), 'second');
   await dr(b, ['backup', 'run']);
   await b.node.stop('SIGKILL');
 
@@ -194,7 +170,7 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
   assert.deepEqual([restored.root.slice(0, merkle_root.length), restored.sealed], [merkle_root, true]);
   await c.unseal(a.keys);
   c.rootToken = a.rootToken;
-  assert.equal(await get(c, 'app'), 'second');
+  assert.equal(await c.get('app'), 'second');
   assert.equal(JSON.parse(await dr(c, ['backup', 'verify', '-format=json'])).passed, true);
   await dr(c, ['backup', 'delete', 'offsite']);
 });

@@ -1,20 +1,18 @@
 /** The example hooks for HAProxy and Route 53. That for Kubernetes is in platforms/kubernetes.test.ts. */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { execStanza, runHook } from '../../../server/src/hooks/testing/configured.ts';
-import { Daemon } from '../../../tools/cluster/daemon.ts';
+import { follow, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import { needMoto, needPrograms } from '../../../tools/need.ts';
+import { startHaproxy } from '../../../tools/cluster/production/balancer.ts';
+import { needMoto } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { follow, operationToken, startSite } from '../../acceptance/site.ts';
 import { startMoto } from '../moto.ts';
 import { example, followsTheHighestEpoch } from './hook-examples.ts';
 
 test('a failover moves HAProxy to the new primary, and the report says so', async (t) => {
-  needPrograms('haproxy');
   const folder = scratchFolder(t, 'holdfast-hooks-');
   const front = `127.0.0.1:${await freePort()}`;
   const stanzaOf = (site: string, socket = 'admin') =>
@@ -23,7 +21,7 @@ test('a failover moves HAProxy to the new primary, and the report says so', asyn
     startSite(t, name, { extraConfig: `public_addr = "http://${front}"\n${stanzaOf(name)}` });
   const [a, b] = await Promise.all([start('a'), start('b')]);
   await follow(a, b);
-  const token = `-dr-token=${await operationToken(b)}`;
+  const token = `-dr-token=${await b.operationToken()}`;
   const dr = (...words: string[]) => b.cli(['operator', 'dr', ...words], { token: '' });
   const failed = await dr('hooks', 'test', token);
   assert.equal(failed.status, 2);
@@ -35,10 +33,7 @@ test('a failover moves HAProxy to the new primary, and the report says so', asyn
   server ${node.name} ${node.host}:${node.apiPort} ssl verify none
 `,
   );
-  const file = join(folder, 'haproxy.cfg');
-  writeFileSync(
-    file,
-    `global
+  const configuration = `global
   stats socket ${folder}/admin level admin
   stats socket ${folder}/user level user
   set-var proc.holdfast int(0)
@@ -54,10 +49,9 @@ frontend holdfast
 backend site-4
 backend site-3
   server off ${front} disabled
-${backends.join('')}`,
-  );
+${backends.join('')}`;
   const leadsTo = async () => (await fetch(`http://${front}/site`)).text();
-  await new Daemon(t, ['haproxy', '-db', '-f', file]).start(() => leadsTo().then(Boolean));
+  await startHaproxy(t, configuration, leadsTo);
   const passed = await dr('hooks', 'test', token);
   assert.deepEqual([passed.status, await leadsTo()], [0, 'a'], passed.stdout);
   assert.match((await runHook(stanzaOf('b', 'user'), { type: 'test' })).output, /Permission denied/);

@@ -4,9 +4,9 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { needPkilint, needPrograms } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 /** One process for all files: pkilint takes seconds to load. */
 const LINT = `

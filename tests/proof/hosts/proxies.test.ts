@@ -1,15 +1,16 @@
 /** Real proxies terminate TLS in front of a server, with the settings of docs/operating.md. Each has a loopback address of its own. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { certify, chainPem, type TestCertificate } from '@holdfast/core/base/x509/testing/authority';
 import { type Answer, callApi } from '../../../tools/cluster/api.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { needNginx, needPrograms, needTraefik } from '../../../tools/need.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 const CLIENT = '127.0.0.9';
 const STRANGER = '127.0.0.8';
@@ -51,11 +52,9 @@ async function behind(t: TestContext, header: string, command: (place: ProxySetu
     const role = { certificate: root.pem, allowed_common_names: name, token_bound_cidrs: CLIENT };
     await site.must('POST', `auth/cert/certs/${name}`, role);
   }
-  const { folder, tls, apiPort } = site.node;
-  const write = (name: string, text: string) => {
-    writeFileSync(join(folder, name), text);
-    return join(folder, name);
-  };
+  const { tls, apiPort } = site.node;
+  const workspace = new Workspace(t, 'proxy');
+  const write = (name: string, text: string) => workspace.write(name, text);
   const port = await freePort();
   const place = {
     ...tls,
@@ -80,7 +79,9 @@ async function behind(t: TestContext, header: string, command: (place: ProxySetu
     };
     return callApi(options, method, path);
   };
-  await new Daemon(t, command(place)).start(async () => (await call('GET', 'sys/health', {})).status === 200);
+  await new Daemon(workspace, command(place)).start(
+    async () => (await call('GET', 'sys/health', {})).status === 200,
+  );
   return async (caller: Caller): Promise<string> => {
     const { status, json } = await call('POST', 'auth/cert/login', caller);
     return status === 200 ? json.auth.metadata.cert_name : `${status} ${json.errors}`;

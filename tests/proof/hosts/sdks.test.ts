@@ -7,12 +7,12 @@ import { createServer, request as forward, type Server } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import type { ClusterNode } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { buildGoProgram, needHvac } from '../../../tools/need.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 const PAGE = readFileSync(join(ROOT, 'docs/sdks.md'), 'utf8');
 const run = promisify(execFile);

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { must, needPrograms } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { startSite } from '../../acceptance/site.ts';
 import { startSshd } from './sshd.ts';
 
 needPrograms('ssh', 'sshpass', 'oathtool', 'ZXingReader');
@@ -147,7 +147,7 @@ test('PAM takes a one-time password once, for its own user, host and role', asyn
   for (const status of [0, 2])
     assert.equal((await helper(behindNat, '-allowed-cidr-list=203.0.113.0/24')).status, status);
   assert.equal((await helper('', '-verify-only')).status, 1);
-  assert.equal((await site.cli([...HELPER, '-verify-only'])).status, 0);
+  await site.command(...HELPER, '-verify-only');
 });
 
 test('a scanner reads the QR code, and the server takes the code that oathtool computes from it', async () => {

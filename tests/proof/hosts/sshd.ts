@@ -1,12 +1,9 @@
-/** Debian's sshd on loopback. In a mount namespace it has its own accounts and PAM rules, so the machine keeps its own. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { until } from '../../../tools/cluster/node.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needRoot, needUnpacked } from '../../../tools/need.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 const ACCOUNTS =
   'root:x:0:0::/:/bin/false\nsshd:x:65533:65534::/:/bin/false\nalice:x:65532:65534::/:/bin/sh\n';
@@ -43,20 +40,9 @@ export async function startSshd(t: Cleanup, folder: string, helper: string): Pro
   writeFileSync(join(folder, 'passwd'), ACCOUNTS);
   writeFileSync(join(folder, 'sshd_config'), `${settings.join('\n')}\n`);
   const words = [join(root, 'usr/sbin/sshd'), '-D', '-e', '-f', join(folder, 'sshd_config')];
-  const sshd = spawn('unshare', ['--mount', '--propagation=private', 'sh', '-c', START, 'sh', ...words], {
-    cwd: folder,
-    env: { ...process.env, LD_LIBRARY_PATH: libraries },
-  });
-  const ended = once(sshd, 'exit');
-  t.after(async () => {
-    sshd.kill();
-    await ended;
-  });
-  let log = '';
-  sshd.stderr.on('data', (chunk) => {
-    log += chunk;
-  });
-  await until('sshd listens', async () => log.includes('Server listening') || sshd.exitCode !== null);
-  if (sshd.exitCode !== null) throw new Error(`sshd ended: ${log}`);
+  const unshare = ['unshare', '--mount', '--propagation=private', 'sh', '-c', START, 'sh'];
+  const env = { ...process.env, LD_LIBRARY_PATH: libraries };
+  const sshd = new Daemon(t, [...unshare, ...words], { cwd: folder, env });
+  await sshd.start(async () => sshd.output.includes('Server listening'));
   return port;
 }

@@ -4,9 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { needPrograms } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 const OPTIONS = {
   oaep: ['rsa_padding_mode:oaep', 'rsa_oaep_md:sha256'],
@@ -21,7 +21,7 @@ test('OpenSSL decrypts what transit encrypts, and transit decrypts what OpenSSL 
   await site.must('POST', 'sys/mounts/transit', { type: 'transit' });
   await post('keys/r', { type: 'rsa-2048', exportable: true });
   const key = join(folder, 'key.pem');
-  writeFileSync(key, (await site.must('GET', 'transit/export/encryption-key/r')).data.keys['1']);
+  writeFileSync(key, (await site.read('transit/export/encryption-key/r')).keys['1']);
   const plaintext = Buffer.from('card 4711').toString('base64');
 
   for (const [padding_scheme, options] of Object.entries(OPTIONS)) {

@@ -5,9 +5,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { needVault } from '../../../tools/need.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 test('"vault monitor" streams the log, and "vault debug" collects a bundle', async (t) => {
   const vault = needVault();

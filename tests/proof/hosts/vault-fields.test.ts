@@ -7,7 +7,7 @@ import { BACKENDS } from '@holdfast/core/backends/backends';
 import { namesIn, TCP_LISTENER, UNIX_LISTENER } from '../../../tools/coverage/peer-settings.ts';
 import { fieldLinesIn, OPENBAO_FIELDS, VAULT_FIELDS } from '../../../tools/coverage/vault-fields.ts';
 import { needOpenBao, needVault, must as run } from '../../../tools/need.ts';
-import { vaultServer } from './vault-server.ts';
+import { vaultServer } from './openbao/beside.ts';
 
 const HEAD = `# From the server of Vault 2.0.1, GET sys/internal/specs/openapi, with a mount of each type that Holdfast has.
 # tests/proof/hosts/vault-fields.test.ts compares them.

@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
-import { run } from '../../../cli/src/run.ts';
-import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
-import { startSite } from '../../acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
+import { sourceEnv } from '../../../tools/cluster/cli.ts';
+import { runInProcess } from '../../../tools/cluster/cli-in-process.ts';
 import { startMoto } from '../moto.ts';
-import { vaultServer } from './vault-server.ts';
+import { vaultServer } from './openbao/beside.ts';
 
 const NOBODY = 'http://127.0.0.1:1';
 
@@ -18,23 +18,19 @@ const [vault, site] = await Promise.all([
   startSite({ after }, 'import'),
 ]);
 const old = async (path: string, body: object = {}) => (await vault.must('POST', path, body)).data;
-const isHere = async (path: string) => (await site.call('GET', path)).status === 200;
+const isHere = async (path: string) => (await site.statusOf(path)) === 200;
 
 async function moveIn(...flags: readonly string[]) {
-  const host = pretendedHost({
-    env: {
-      ...site.node.clientEnv(site.rootToken),
-      VAULT_SOURCE_ADDR: vault.address,
-      VAULT_SOURCE_CACERT: vault.caFile,
-      VAULT_SOURCE_TOKEN: vault.rootToken,
-    },
-  });
-  const status = await run(host, 'holdfast', ['operator', 'import', '-format=json', ...flags]);
-  assert.notEqual(host.out(), '', host.err());
-  const report = JSON.parse(host.out());
+  const env = { ...site.node.clientEnv(site.rootToken), ...sourceEnv(vault) };
+  const { status, stdout, stderr } = await runInProcess(
+    ['operator', 'import', '-format=json', ...flags],
+    env,
+  );
+  assert.notEqual(stdout, '', stderr);
+  const report = JSON.parse(stdout);
   const paths = (rows: readonly AnyJson[]) => rows.map(({ path }) => path.replace(/[0-9a-f-]{36}$/, 'ID'));
   const omitted = report.left_behind.filter((row: AnyJson) => row.omitted);
-  return { status, report, failed: paths(report.failed), omitted: paths(omitted), told: host.err() };
+  return { status, report, failed: paths(report.failed), omitted: paths(omitted), told: stderr };
 }
 
 async function userpass(path: string, user: object = {}): Promise<string> {
@@ -112,16 +108,16 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
   await old('sys/mounts/pki/tune', { trim_request_trailing_slashes: true });
   const { status, report, omitted } = await moveIn();
   assert.deepEqual([status, report.failed, omitted], [0, [], []]);
-  assert.deepEqual((await site.must('GET', 'auth/github/map/teams/ops')).data, {
+  assert.deepEqual(await site.read('auth/github/map/teams/ops'), {
     key: 'Ops',
     value: 'default',
   });
-  assert.equal((await site.must('GET', 'auth/github/config')).data.organization_id, 7);
+  assert.equal((await site.read('auth/github/config')).organization_id, 7);
   for (const path of ['aws/config/root', 'aws/config/lease', 'aws/roles/legacy']) {
     const given = Object.entries((await vault.must('GET', path)).data).filter(([, value]) => value !== null);
-    assert.partialDeepStrictEqual((await site.must('GET', path)).data, Object.fromEntries(given));
+    assert.partialDeepStrictEqual(await site.read(path), Object.fromEntries(given));
   }
-  const tune = (await site.must('GET', 'sys/auth/plain/tune')).data;
+  const tune = await site.read('sys/auth/plain/tune');
   assert.deepEqual(
     [tune.user_lockout_threshold, tune.default_lease_ttl, tune.max_lease_ttl],
     [2, 7200, 172_800],
@@ -133,7 +129,7 @@ test('an ordinary item of each kind arrives, with the lockout and the lease TTLs
       vault.address,
       site.node.address,
     );
-    assert.deepEqual((await site.must('GET', path)).data, JSON.parse(theirs));
+    assert.deepEqual(await site.read(path), JSON.parse(theirs));
   }
   assert.deepEqual((await moveIn()).report.changes, []);
 });
@@ -245,7 +241,7 @@ test('TOTP enforcements arrive with their IDs, and with -source-raw the secrets 
   const plain = await moveIn();
   assert.deepEqual([plain.status, plain.failed], [0, []]);
   assert.match(JSON.stringify(plain.report.left_behind), /cannot log in until they have new secrets/);
-  assert.deepEqual((await site.must('GET', enforcement)).data, (await vault.must('GET', enforcement)).data);
+  assert.deepEqual(await site.read(enforcement), (await vault.must('GET', enforcement)).data);
 
   assert.deepEqual((await moveIn('-source-raw')).report.failed, []);
   assert.deepEqual([await ann.logIn(0), await bob.logIn(0)], [200, 403]);
@@ -276,10 +272,10 @@ test('an AWS engine works at once with -source-raw, and its static key arrives w
     [],
   );
   const { access_key, secret_key } = (await vault.must('GET', 'cloud/static-creds/app')).data;
-  assert.partialDeepStrictEqual((await site.must('GET', 'cloud/static-creds/app')).data, {
+  assert.partialDeepStrictEqual(await site.read('cloud/static-creds/app'), {
     access_key,
     secret_key,
   });
-  assert.ok((await site.must('GET', 'cloud/creds/own')).data.session_token);
+  assert.ok((await site.read('cloud/creds/own')).session_token);
   assert.deepEqual(await keys(), before);
 });

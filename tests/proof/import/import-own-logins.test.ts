@@ -1,6 +1,6 @@
 /** `operator import -overwrite` into the auth method with which the caller logs in, for the methods that trust another system. */
 import assert from 'node:assert/strict';
-import { generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
 import { ADMIN_POLICY } from '@holdfast/api/operator-policies';
 import { ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
@@ -12,6 +12,7 @@ import { testRequest } from '@holdfast/core/model/logical/testing/request';
 import { arnOf, sessionReply, signedFields } from '@holdfast/core/testing/backends/aws-auth';
 import { Sites } from '@holdfast/core/testing/sites';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
+import { signJwt } from '../../../tools/cluster/jwt.ts';
 import { importPair, writeAll } from './import-pair.ts';
 
 type Writes = Readonly<Record<string, Json>>;
@@ -50,10 +51,7 @@ async function pairWith(t: TestContext, type: string, writes: Writes, outside: P
 
 test("JWT: the caller's role and configuration stay, and no external group takes its rights", async (t) => {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
-  const signed = [{ alg: 'EdDSA' }, { sub: 'ann', groups: ['staff'], nbf: 1, exp: 2 ** 32 }]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-    .join('.');
-  const jwt = `${signed}.${sign(null, Buffer.from(signed), privateKey).toString('base64url')}`;
+  const jwt = signJwt({ alg: 'EdDSA' }, { sub: 'ann', groups: ['staff'], nbf: 1, exp: 2 ** 32 }, privateKey);
   const config = {
     jwt_validation_pubkeys: [String(publicKey.export({ type: 'spki', format: 'pem' }))],
     jwt_supported_algs: ['EdDSA'],

@@ -6,12 +6,11 @@ import type { Json } from '@holdfast/core/model/logical/request';
 import { testRequest } from '@holdfast/core/model/logical/testing/request';
 import { putSetup, type Setup } from '@holdfast/core/storage/seal/setup';
 import { type Site, Sites } from '@holdfast/core/testing/sites';
-import { run } from '../../../cli/src/run.ts';
-import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
+import { runInProcess } from '../../../tools/cluster/cli-in-process.ts';
 import { listenLocally } from '../../../tools/cluster/ports.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 export type Served = Awaited<ReturnType<typeof serve>>;
 
@@ -21,20 +20,15 @@ export async function importPair(t: Cleanup, setup?: Setup, sites = new Sites(sy
   const [old, here] = [await serve(t, await sites.add('old')), await serve(t, await sites.add('new'))];
   if (setup) await here.site.vault.core.store.transact(async (tx) => putSetup(tx, setup));
   async function importWith(token: string, ...flags: string[]) {
-    const host = pretendedHost({
-      env: {
-        VAULT_ADDR: here.address,
-        VAULT_TOKEN: token,
-        VAULT_SOURCE_ADDR: old.address,
-        VAULT_SOURCE_TOKEN: old.rootToken,
-      },
+    const { status, stdout, stderr } = await runInProcess(['operator', 'import', '-format=json', ...flags], {
+      VAULT_ADDR: here.address,
+      VAULT_TOKEN: token,
+      VAULT_SOURCE_ADDR: old.address,
+      VAULT_SOURCE_TOKEN: old.rootToken,
     });
-    const status = await run(host, 'holdfast', ['operator', 'import', '-format=json', ...flags]);
     const failed: readonly string[] =
-      host.out() === ''
-        ? [host.err()]
-        : JSON.parse(host.out()).failed.map(({ path }: { path: string }) => path);
-    return { status, failed, stderr: host.err() };
+      stdout === '' ? [stderr] : JSON.parse(stdout).failed.map(({ path }: { path: string }) => path);
+    return { status, failed, stderr };
   }
   const failedWith = async (token: string, ...flags: string[]) =>
     (await importWith(token, '-overwrite', '-yes', ...flags)).failed;

@@ -3,36 +3,29 @@ import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import { after, test } from 'node:test';
 import { exactNumber } from '@holdfast/core/base/json';
-import { run } from '../../../cli/src/run.ts';
 import { fakeServer } from '../../../cli/src/testing/fake-server.ts';
-import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
-import { get, put, startSite } from '../../acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
+import { runInProcess } from '../../../tools/cluster/cli-in-process.ts';
 
 const [old, here] = await Promise.all([startSite({ after }, 'old'), startSite({ after }, 'new')]);
 await old.must('POST', 'sys/mounts/secret', { type: 'kv-v2' });
 
-async function moveIn(flags: readonly string[] = [], token = old.rootToken, source = old) {
-  const named = [
-    `-source-address=${source.node.clientEnv()['VAULT_ADDR']}`,
-    `-source-ca-cert=${source.node.tls.caFile}`,
-  ];
-  const host = pretendedHost({
-    env: { ...here.node.clientEnv(here.rootToken), VAULT_SOURCE_TOKEN: `${token}\r\n` },
-  });
-  const status = await run(host, 'holdfast', ['operator', 'import', ...named, ...flags]);
-  return { status, stdout: host.out(), stderr: host.err() };
+function moveIn(flags: readonly string[] = [], token = old.rootToken, { node } = old) {
+  const named = [`-source-address=${node.address}`, `-source-ca-cert=${node.tls.caFile}`];
+  const env = { ...here.node.clientEnv(here.rootToken), VAULT_SOURCE_TOKEN: `${token}\r\n` };
+  return runInProcess(['operator', 'import', ...named, ...flags], env);
 }
 
 test('a write to the new server outlasts every run without -overwrite', async () => {
   const names = ['both', 'gone', 'kept', 'theirs', 'ours', 'own'];
-  for (const name of names.slice(0, -1)) await put(old, name, 'first');
-  await put(old, 'long', exactNumber(2n ** 70n));
+  for (const name of names.slice(0, -1)) await old.put(name, 'first');
+  await old.put('long', exactNumber(2n ** 70n));
   assert.equal((await moveIn()).status, 0);
   assert.match((await here.call('GET', 'secret/data/long')).text, /:1180591620717411303424\}/);
-  for (const name of ['both', 'theirs']) await put(old, name, 'theirs');
-  for (const name of ['both', 'kept', 'ours', 'own']) await put(here, name, 'ours');
+  for (const name of ['both', 'theirs']) await old.put(name, 'theirs');
+  for (const name of ['both', 'kept', 'ours', 'own']) await here.put(name, 'ours');
   for (const name of ['gone', 'kept']) await old.must('DELETE', `secret/metadata/${name}`);
-  const values = () => Promise.all(names.map((name) => get(here, name)));
+  const values = () => Promise.all(names.map((name) => here.get(name)));
   const { status, stdout } = await moveIn();
   assert.equal(status, 2);
   assert.match(
@@ -45,7 +38,7 @@ test('a write to the new server outlasts every run without -overwrite', async ()
 });
 
 test('a folder that the token may not list does not count as deleted', async () => {
-  await put(old, 'closed/one', 1);
+  await old.put('closed/one', 1);
   await moveIn();
   const policy =
     'path "*" { capabilities = ["read", "list", "sudo"] }\npath "secret/metadata/closed*" { capabilities = ["deny"] }';
@@ -54,7 +47,7 @@ test('a folder that the token may not list does not count as deleted', async () 
   assert.match((await moveIn([], token)).stdout, /permission denied; -exclude=secret\/metadata\/closed\//);
   const { status, stdout } = await moveIn(['-exclude=secret/metadata/closed/'], token);
   assert.equal(status, 0, stdout);
-  assert.equal(await get(here, 'closed/one'), 1);
+  assert.equal(await here.get('closed/one'), 1);
 });
 
 test('a mount follows its move, and outlasts its removal until -overwrite', async () => {
@@ -64,7 +57,7 @@ test('a mount follows its move, and outlasts its removal until -overwrite', asyn
   assert.match((await moveIn()).stdout, /the mount no longer exists on the source server/);
   await here.must('GET', 'moved/data/own');
   assert.equal((await moveIn(['-overwrite', '-yes'])).status, 0);
-  assert.equal((await here.call('GET', 'moved/data/own')).status, 404);
+  assert.equal(await here.statusOf('moved/data/own'), 404);
 });
 
 test('namespaces arrive with their secrets and their own quotas', async () => {
@@ -74,8 +67,8 @@ test('namespaces arrive with their secrets and their own quotas', async () => {
   await old.must('POST', 'team/sys/quotas/rate-limit/own', { path: 'kv/', rate: 500 });
   const { status, stdout } = await moveIn();
   assert.equal(status, 0, stdout);
-  assert.deepEqual((await here.must('GET', 'team/kv/app')).data, { a: 'b' });
-  assert.equal((await here.must('GET', 'team/sys/quotas/rate-limit/own')).data.rate, 500);
+  assert.deepEqual(await here.read('team/kv/app'), { a: 'b' });
+  assert.equal((await here.read('team/sys/quotas/rate-limit/own')).rate, 500);
 });
 
 test('a wrong token, an unknown CA, -source-raw at a Holdfast and one cluster on both sides end the run before it begins', async () => {
@@ -107,13 +100,12 @@ test('equal secrets have nothing in common in the journal', async () => {
   await old.must('POST', 'sys/mounts/plain', { type: 'kv' });
   for (const name of ['a', 'b']) await old.must('POST', `plain/${name}`, { pin: '1234' });
   await moveIn();
-  const uuid = async (site: typeof old, path: string) =>
-    (await site.must('GET', 'sys/mounts')).data[path].uuid;
+  const uuid = async (site: typeof old, path: string) => (await site.read('sys/mounts'))[path].uuid;
   const section = hash(
     'sha256',
     JSON.stringify([await uuid(old, 'sys/'), await uuid(here, 'plain/'), '', '']),
   );
-  const { a, b } = (await here.must('GET', `sys/import/journal/${section.slice(0, 32)}`)).data.entries;
+  const { a, b } = (await here.read(`sys/import/journal/${section.slice(0, 32)}`)).entries;
   assert.deepEqual(
     a.split(' ').filter((part: string) => b.includes(part)),
     [],

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { runCli } from '../../../tools/cluster/cli.ts';
-import { startSite } from '../../acceptance/site.ts';
-import { vaultServer } from '../hosts/vault-server.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
+import { expectExit, sourceEnv } from '../../../tools/cluster/cli.ts';
+import { vaultServer } from '../hosts/openbao/beside.ts';
 import { PASSWORD, ROLE, startOpenLdap } from './servers.ts';
 
 test('an import changes no password, and brings the bind passwords with -source-raw', async (t) => {
@@ -34,21 +34,14 @@ test('an import changes no password, and brings the bind passwords with -source-
   for (const [path, body] of Object.entries(items)) await vault.must('POST', path, body);
   await vault.must('POST', 'ldap/rotate-root', {});
   const loan = (await vault.must('POST', 'ldap/library/team/pool/check-out', {})).data;
-  const env = {
-    ...site.node.clientEnv(site.rootToken),
-    VAULT_SOURCE_ADDR: vault.address,
-    VAULT_SOURCE_CACERT: vault.caFile,
-    VAULT_SOURCE_TOKEN: vault.rootToken,
-  };
+  const env = sourceEnv(vault);
   const logIn = () => site.call('POST', 'auth/ldap/login/Ann', { password: PASSWORD });
 
-  const plain = await runCli(['operator', 'import'], { env });
-  assert.equal(plain.status, 0, plain.stdout + plain.stderr);
+  const plain = expectExit(await site.cli(['operator', 'import'], { env }));
   assert.match(plain.stdout + plain.stderr, /bindpass and a client certificate are not readable/);
   assert.match((await logIn()).text, /failed to bind as binddn/);
 
-  const raw = await runCli(['operator', 'import', '-source-raw'], { env });
-  assert.equal(raw.status, 0, raw.stdout + raw.stderr);
+  expectExit(await site.cli(['operator', 'import', '-source-raw'], { env }));
   for (const path of [...Object.keys(items), 'ldap/static-cred/team/app']) {
     const shown = ({
       ttl: _ttl,
@@ -58,16 +51,12 @@ test('an import changes no password, and brings the bind passwords with -source-
       use_pre111_group_cn_behavior: _unused,
       ...data
     }: Record<string, unknown>) => data;
-    assert.deepEqual(
-      shown((await site.must('GET', path)).data),
-      shown((await vault.must('GET', path)).data),
-      path,
-    );
+    assert.deepEqual(shown(await site.read(path)), shown((await vault.must('GET', path)).data), path);
   }
   assert.deepEqual((await logIn()).json.auth.policies, ['default', 'local']);
   assert.ok(await directory.letsIn(loan));
   for (const path of ['static-cred/team/app', 'creds/team/reader'])
-    assert.ok(await directory.letsIn((await site.must('GET', `ldap/${path}`)).data), path);
+    assert.ok(await directory.letsIn(await site.read(`ldap/${path}`)), path);
   // The first check-out changes the password, which the source still lends.
   assert.notEqual((await site.call('POST', 'ldap/library/team/pool/check-out', {})).status, 200);
   await site.must('POST', 'sys/replication/dr/replace-original');
@@ -82,16 +71,10 @@ test('the automated rotation of a bind password arrives disabled', async (t) => 
     await source.must('POST', path, { type: 'ldap' });
     await source.must('POST', `${mount}/config`, config);
   }
-  const env = {
-    ...site.node.clientEnv(site.rootToken),
-    VAULT_SOURCE_ADDR: source.node.address,
-    VAULT_SOURCE_CACERT: source.node.tls.caFile,
-    VAULT_SOURCE_TOKEN: source.rootToken,
-  };
-  const { status, stdout, stderr } = await runCli(['operator', 'import'], { env });
-  assert.equal(status, 0, stdout + stderr);
+  const env = sourceEnv({ ...source.node.tls, address: source.node.address, rootToken: source.rootToken });
+  expectExit(await site.cli(['operator', 'import'], { env }));
   for (const mount of Object.keys(mounts)) {
-    const { data } = await site.must('GET', `${mount}/config`);
+    const data = await site.read(`${mount}/config`);
     assert.partialDeepStrictEqual(data, { rotation_period: 86_400, disable_automated_rotation: true });
   }
 });

@@ -7,18 +7,18 @@ import { DEFAULT_SETTINGS, targetOf } from '@holdfast/core/backends/directory/co
 import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
 import { Faults } from '../../../server/src/outside/testing/faults.ts';
 import { listening } from '../../../server/src/outside/testing/proxies.ts';
+import { joinPerformanceSet, type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
-import { runCli } from '../../../tools/cluster/cli.ts';
+import { expectExit, runCli } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { joinPerformanceSet, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
 import { BASE, ODD_NAME, PASSWORD, ROLE, startOpenLdap } from './servers.ts';
 
 type Directory = Awaited<ReturnType<typeof startOpenLdap>>;
 
 const logIn = (site: Site, name = 'ann', password = PASSWORD, mount = 'ldap') =>
-  site.call('POST', `auth/${mount}/login/${encodeURIComponent(name)}`, { password }, { token: '' });
+  site.tryLogin(`auth/${mount}/login/${encodeURIComponent(name)}`, { password });
 
 async function setUp(site: Site, directory: Directory): Promise<void> {
   await site.must('POST', 'sys/auth/ldap', { type: 'ldap' });
@@ -133,11 +133,9 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
   });
 
   await t.test('a promotion recovers lost passwords and users, and ends a lost check-out', async () => {
-    const log = join(a.node.folder, 'audit.log');
-    await a.must('PUT', 'sys/audit/file', { type: 'file', options: { file_path: log } });
+    const log = await a.auditToFile();
     const env = { ...a.node.clientEnv(''), VAULT_LDAP_PASSWORD: PASSWORD };
-    const login = await runCli(['login', '-method=ldap', '-token-only', 'username=Ann'], { env });
-    assert.equal(login.status, 0, login.stderr);
+    const login = expectExit(await runCli(['login', '-method=ldap', '-token-only', 'username=Ann'], { env }));
     await settled(a, b);
     await b.node.stop('SIGTERM');
     for (const path of ['ldap/rotate-role/app', 'ldap/rotate-root', 'auth/ldap/config/rotate-root'])
@@ -149,10 +147,10 @@ test('logins and the engine against OpenLDAP, through a promotion that loses wri
     const loan = await a.must('POST', 'ldap/library/pool/check-out', {});
     await a.node.stop('SIGKILL');
     await b.resume();
-    await promote(b);
+    await b.promote();
     const renewal = await b.must('POST', 'auth/token/renew-self', {}, { token: login.stdout.trim() });
     assert.deepEqual(renewal.auth.policies, ['default', 'ops', 'team-7']);
-    assert.equal((await b.must('GET', 'ldap/static-cred/app')).data.password, held.data.password);
+    assert.equal((await b.read('ldap/static-cred/app')).password, held.data.password);
     await until('the lost check-out ends', async () => !(await directory.letsIn(loan.data)));
     await until(
       'the lost user has a lease',
@@ -180,7 +178,7 @@ test('a performance secondary logs users in, creates its own users, and forwards
   ]);
   await setUp(primary, directory);
   const policy = 'path "*" { capabilities = ["create", "update", "read"] }';
-  await primary.must('PUT', 'sys/policies/acl/ops', { policy });
+  await primary.putPolicy('ops', policy);
   await joinPerformanceSet(primary, secondary);
   const token: string = (await logIn(secondary)).json.auth.client_token;
   const must = (method: string, path: string, body?: object) => secondary.must(method, path, body, { token });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { clusterWith } from '@holdfast/core/testing/backends/accounts';
 import { createDirectories } from '../../../server/src/outside/directories/directories.ts';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
-import { startSite } from '../../acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { PASSWORD, startSamba } from './servers.ts';
 
 test('Active Directory', async (t) => {
@@ -40,7 +40,7 @@ test('Active Directory', async (t) => {
       for (const name of ['devs', 'engineering'])
         await site.must('POST', `${mount}/groups/${name}`, { policies: name });
       const { auth } = await site.must('POST', `${mount}/login/ANN`, { password: PASSWORD });
-      const { aliases } = (await site.must('GET', `identity/entity/id/${auth.entity_id}`)).data;
+      const { aliases } = await site.read(`identity/entity/id/${auth.entity_id}`);
       assert.deepEqual([String(auth.policies), aliases[0].name], [policies, 'ann'], mount);
       assert.equal((await site.call('POST', `${mount}/login/ann`, { password: 'wrong' })).status, 400);
     }
@@ -79,7 +79,7 @@ test('Active Directory', async (t) => {
     await site.must('POST', 'ldap/rotate-root', {});
     await site.must('POST', 'ldap/static-role/app', { username: 'app@corp.test', rotation_period: '1h' });
     await site.must('POST', 'ldap/library/pool', { service_account_names: 'lent@corp.test' });
-    const held = (await site.must('GET', 'ldap/static-cred/app')).data;
+    const held = await site.read('ldap/static-cred/app');
     const loan = (await site.must('POST', 'ldap/library/pool/check-out', {})).data;
     assert.ok(
       (await binds(held.username, held.password)) && (await binds(loan.service_account_name, loan.password)),

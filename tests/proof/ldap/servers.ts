@@ -1,16 +1,13 @@
-/** Debian's OpenLDAP and Samba's domain controller, each on loopback for one test file. */
-import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, InvalidCredentialsError } from 'ldapts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
-import { until } from '../../../tools/cluster/node.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { must, needPrograms, needSamba } from '../../../tools/need.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 export const BASE = 'dc=example,dc=org';
 export const PEOPLE = `ou=people,${BASE}`;
@@ -29,11 +26,11 @@ dn: cn={{.Username}},${PEOPLE}\nchangetype: delete`,
 /** Ann is in ops and in team-1 to team-7. A search without paging returns 5 entries at most. Everyone has PASSWORD. */
 export async function startOpenLdap(t: Cleanup, morePeople: readonly string[] = []) {
   needPrograms('/usr/sbin/slapd');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-slapd-'));
+  const workspace = new Workspace(t, 'slapd');
+  const { folder } = workspace;
   const [tls, port, tlsPort] = await Promise.all([writeTlsFiles(folder), freePort(), freePort()]);
-  const settings = join(folder, 'slapd.conf');
-  writeFileSync(
-    settings,
+  const settings = workspace.write(
+    'slapd.conf',
     `${['core', 'cosine', 'nis', 'inetorgperson'].map((name) => `include /etc/ldap/schema/${name}.schema`).join('\n')}
 modulepath /usr/lib/ldap
 moduleload back_mdb
@@ -72,11 +69,19 @@ access to * by dn.one=${BASE} write by * read
   const [url, tlsUrl] = [`ldap://127.0.0.1:${port}`, `ldaps://127.0.0.1:${tlsPort}`];
   const ca = readFileSync(tls.caFile, 'utf8');
   const binds = binder(tlsUrl, ca);
-  const stop = run(t, folder, '/usr/sbin/slapd', ['-d', '0', '-f', settings, '-h', `${url} ${tlsUrl}`]);
-  await until('slapd answers', () => binds(dnOf('Ann'), PASSWORD).catch(() => false));
+  const slapd = new Daemon(workspace, [
+    '/usr/sbin/slapd',
+    '-d',
+    '0',
+    '-f',
+    settings,
+    '-h',
+    `${url} ${tlsUrl}`,
+  ]);
+  await slapd.start(() => binds(dnOf('Ann'), PASSWORD));
   const connection = { url, starttls: true, certificate: ca, bindpass: PASSWORD, userdn: PEOPLE };
   return {
-    ...{ url, tlsUrl, tls, stop, binds },
+    ...{ url, tlsUrl, tls, binds, stop: () => slapd.kill() },
     /** The configurations of the two kinds of mount, each with its own account. */
     logins: { ...connection, binddn: `cn=logins,${BASE}`, groupdn: GROUPS, max_page_size: 3 },
     engine: { ...connection, binddn: `cn=engine,${BASE}` },
@@ -89,7 +94,8 @@ access to * by dn.one=${BASE} write by * read
 /** The domain corp.test. Ann is in Devs, which is in Engineering. Everyone has PASSWORD. */
 export async function startSamba(t: Cleanup) {
   needSamba();
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-samba-'));
+  const workspace = new Workspace(t, 'samba');
+  const { folder } = workspace;
   // Its ports are fixed, so it gets an address of its own.
   const host = `127.${randomInt(100, 200)}.${randomInt(256)}.${randomInt(2, 255)}`;
   const tls = await writeTlsFiles(folder, { hosts: [host] });
@@ -108,35 +114,19 @@ export async function startSamba(t: Cleanup) {
     'tls cafile': tls.caFile,
   };
   const domain = join(folder, 'domain');
+  const settings = Object.entries(options).map(([name, value]) => `--option=${name}=${value}`);
   must('samba-tool', [
-    ...[
-      'domain',
-      'provision',
-      `--targetdir=${domain}`,
-      '--configfile=/dev/null',
-      '--realm=CORP.TEST',
-      '--domain=CORP',
-    ],
-    ...[
-      '--host-name=dc1',
-      `--host-ip=${host}`,
-      '--server-role=dc',
-      '--dns-backend=NONE',
-      `--adminpass=${PASSWORD}`,
-    ],
-    ...Object.entries(options).map(([name, value]) => `--option=${name}=${value}`),
+    ...['domain', 'provision', `--targetdir=${domain}`, '--configfile=/dev/null'],
+    ...['--realm=CORP.TEST', '--domain=CORP', '--host-name=dc1', `--host-ip=${host}`],
+    ...['--server-role=dc', '--dns-backend=NONE', `--adminpass=${PASSWORD}`],
+    ...settings,
   ]);
   const [url, ca] = [`ldaps://${host}`, readFileSync(tls.caFile, 'utf8')];
   const binds = binder(url, ca);
-  const settings = Object.entries(options).map(([name, value]) => `--option=${name}=${value}`);
-  run(t, folder, '/usr/sbin/samba', [
-    '--foreground',
-    '--model=single',
-    '-s',
-    join(domain, 'etc/smb.conf'),
-    ...settings,
-  ]);
-  await until('Samba answers', () => binds('Administrator@corp.test', PASSWORD).catch(() => false));
+  const samba = ['/usr/sbin/samba', '--foreground', '--model=single', '-s', join(domain, 'etc/smb.conf')];
+  await new Daemon(workspace, [...samba, ...settings]).start(() =>
+    binds('Administrator@corp.test', PASSWORD),
+  );
   const users = 'CN=Users,DC=corp,DC=test';
   await using admin = new Client({ url, tlsOptions: { ca } });
   await admin.bind('Administrator@corp.test', PASSWORD);
@@ -169,16 +159,4 @@ function binder(url: string, ca: string) {
       (error: unknown) => (error instanceof InvalidCredentialsError ? false : Promise.reject(error)),
     );
   };
-}
-
-function run(t: Cleanup, folder: string, program: string, args: readonly string[]): () => Promise<void> {
-  const child = spawn(program, args, { stdio: 'ignore' });
-  const ended = once(child, 'exit');
-  async function stop(): Promise<void> {
-    child.kill('SIGKILL');
-    await ended;
-    rmSync(folder, { recursive: true, force: true });
-  }
-  t.after(stop);
-  return stop;
 }

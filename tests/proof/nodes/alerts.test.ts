@@ -3,22 +3,17 @@ import assert from 'node:assert/strict';
 import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '../../../tools/cluster/node.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { Prometheus, RULES } from '../../acceptance/nodes/prometheus.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
 import {
-  type Cleanup,
   follow,
-  get,
-  operationToken,
-  put,
   rejoin,
   type Site,
+  startRaftCluster,
   startSite,
   staticSeal,
-} from '../../acceptance/site.ts';
-import { Random } from '../../chaos/random.ts';
+} from '../../../tools/cluster/builder.ts';
+import { until, untilNone } from '../../../tools/cluster/node.ts';
+import { insist } from '../../../tools/cluster/site.ts';
+import { Prometheus, RULES } from '../../acceptance/nodes/prometheus.ts';
 import { Relay } from '../../chaos/relay.ts';
 import { resize, smallDisk } from '../../chaos/small-disk.ts';
 import { missingIn, ON_EVERY_NODE, ON_THE_ACTIVE_NODE, ON_UNSEALED_NODES } from './vault-metrics.ts';
@@ -40,21 +35,8 @@ async function scrape(site: Site): Promise<string> {
   return (await site.call('GET', 'sys/metrics?format=prometheus', undefined, { token: '' })).text;
 }
 
-async function lacksNothing(site: Site, lacking: (text: string) => readonly string[]): Promise<void> {
-  let missing: readonly string[] = [];
-  await until(
-    () => `${site.node.name} has ${missing.join(', ')}`,
-    async () => {
-      missing = lacking(await scrape(site));
-      return missing.length === 0;
-    },
-  );
-}
-
-async function openRelay(t: Cleanup): Promise<Relay> {
-  const relay = await Relay.open(new Random(1));
-  t.after(() => relay.close());
-  return relay;
+function lacksNothing(site: Site, lacking: (text: string) => readonly string[]): Promise<void> {
+  return untilNone(`${site.node.name} lacks metrics`, async () => lacking(await scrape(site)));
 }
 
 /** Flips a bit in the value of the entry whose key ends so, while the node is stopped. */
@@ -78,8 +60,8 @@ async function useAsClients(site: Site): Promise<void> {
     options: { file_path: join(site.node.folder, 'audit.log') },
   });
   await write('sys/policy/reader', { policy: 'path "secret/*" { capabilities = ["read"] }' });
-  await put(site, 'one', 1);
-  await get(site, 'one');
+  await site.put('one', 1);
+  await site.get('one');
   await site.must('GET', 'secret/metadata?list=true');
   await write('sys/auth/userpass', { type: 'userpass' });
   await write('auth/userpass/users/ann', { password: 'of-ann' });
@@ -94,7 +76,7 @@ async function useAsClients(site: Site): Promise<void> {
 
 test('each outage fires an alert, and a healthy cluster fires none', async (t) => {
   const extraConfig = staticSeal();
-  const relays = [await openRelay(t), await openRelay(t), await openRelay(t)];
+  const relays = [await Relay.of(t), await Relay.of(t), await Relay.of(t)];
   // The disks are unmounted after their servers have stopped.
   const unmounts = new AsyncDisposableStack();
   const disks = { after: (unmount: () => Promise<void>) => unmounts.defer(unmount) };
@@ -108,9 +90,9 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
     }),
     startSite(t, 'b', { seal: staticSeal(), listenerConfig, dataFolder: smallDisk(disks, 'b', 1536) }),
   ]).finally(() => t.after(() => unmounts.disposeAsync()));
-  const prometheus = await Prometheus.start(t, [...raft.sites, b]);
-  const onEach = (alert: string) => raft.sites.map(({ node }) => `${alert} ${node.name}`);
-  const a = await raft.active();
+  const prometheus = await Prometheus.start(t, [...raft.servers, b]);
+  const onEach = (alert: string) => raft.servers.map(({ node }) => `${alert} ${node.name}`);
+  const a = await raft.serving();
   const backups = join(a.node.folder, 'backups');
   mkdirSync(backups);
   await useAsClients(a);
@@ -119,7 +101,7 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
 
   await t.test("the nodes have Vault's metrics, and those of the rules", async () => {
     await prometheus.holds('vault_identity_entity_alias_count{mount_point="auth/userpass/"} == 1');
-    for (const site of raft.sites)
+    for (const site of raft.servers)
       await lacksNothing(site, (text) => missingIn(text, ON_EVERY_NODE, ON_UNSEALED_NODES));
     await lacksNothing(a, (text) => missingIn(text, ON_THE_ACTIVE_NODE));
     const named = RULES.match(/\b(?:vault|holdfast|process)_\w+/g) ?? [];
@@ -144,13 +126,13 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
     renameSync(backups, `${backups}.away`);
     writeFileSync(backups, '');
     await insist(a, 'sys/replication/dr/primary/revoke-secondary', { id: 'secondary' });
-    await put(a, 'unprotected', 1);
+    await a.put('unprotected', 1);
     await prometheus.fires('BackupFailing a-', 'PrimaryUnprotected a-');
   });
 
   // A Raft member would take a copy from the others before the alert is due.
   await t.test('damage on the secondary, which cannot ask its primary for a copy', async () => {
-    const token = await operationToken(b);
+    const token = await b.operationToken();
     await damage(b, 'reader');
     await insist(b, 'sys/replication/dr/secondary/merkle-check', { dr_operation_token: token });
     await prometheus.fires('DataDamaged b');
@@ -165,7 +147,7 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
   });
 
   await t.test('a sealed node, which keeps no gauge of the active node', async () => {
-    const sealed = await raft.active();
+    const sealed = await raft.serving();
     await sealed.must('POST', 'sys/seal');
     await prometheus.fires(`Sealed ${sealed.node.name}`);
     await prometheus.holds('vault_autopilot_failure_tolerance == 0 and vault_raft_peers > 1');
@@ -180,12 +162,12 @@ test('each outage fires an alert, and a healthy cluster fires none', async (t) =
   });
 
   await t.test('full disks', async () => {
-    for (const site of raft.sites) resize(site, 20 * MIB);
+    for (const site of raft.servers) resize(site, 20 * MIB);
     await prometheus.fires(...onEach('DiskFull'));
-    await until('writes are refused', async () => (await put(a, 'no-room', 1)).status === 500);
+    await until('writes are refused', async () => (await a.put('no-room', 1)).status === 500);
     await prometheus.holds('increase(vault_storage_writes_refused[5s]) > 0');
     await prometheus.pagesOnly('DiskFull');
-    for (const site of raft.sites) resize(site, 400 * MIB);
+    for (const site of raft.servers) resize(site, 400 * MIB);
   });
 
   await t.test('a network partition: a lost quorum, and a silent primary', async () => {

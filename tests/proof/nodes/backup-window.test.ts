@@ -2,22 +2,21 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { type Site, startRaftCluster } from '../../../tools/cluster/builder.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import { get, put, type Site } from '../../acceptance/site.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 
 const BACKUP = 'sys/replication/dr/backup';
 
 async function backup(site: Site, ...words: readonly string[]): Promise<string> {
-  const { status, stdout, stderr } = await site.cli(['operator', 'dr', 'backup', ...words]);
-  assert.equal(status, 0, stderr);
+  const { stdout, stderr } = expectExit(await site.cli(['operator', 'dr', 'backup', ...words]));
   return stdout + stderr;
 }
 
 function reported(site: Site) {
   return until('both standby nodes have reported', async () => {
-    const { backups } = (await site.must('GET', `${BACKUP}/status`)).data;
+    const { backups } = await site.read(`${BACKUP}/status`);
     const [own, shared] = [backups[0].recovery_window, backups[1].recovery_window];
     const known = [...own.nodes, ...shared.nodes].filter(({ access }) => access !== 'unknown');
     return known.length === 4 && { own, shared };
@@ -31,7 +30,7 @@ test('a directory that is not shared warns before and after an election, and com
       node.launch = { ...node.launch, prefix: ['env', '-C', node.folder] };
     },
   });
-  const first = await raft.active();
+  const first = await raft.serving();
   await insist(first, `${BACKUP}/config/own`, { path_prefix: 'own' });
   await insist(first, `${BACKUP}/config/shared`, { path_prefix: join(first.node.folder, 'shared') });
   for (const name of ['own', 'shared']) await backup(first, 'run', name);
@@ -40,12 +39,12 @@ test('a directory that is not shared warns before and after an election, and com
   assert.deepEqual([before.shared.from_any_node, before.shared.warnings], [before.shared.from, []]);
   assert.match(await backup(first, 'status'), /WARNING +2 nodes of this cluster cannot read/);
 
-  await put(first, 'app', 1);
+  await first.put('app', 1);
   const time = `-time=${new Date().toISOString()}`;
   await first.must('DELETE', 'sys/mounts/secret');
   await first.must('POST', 'sys/step-down');
-  await until('another node is active', async () => (await raft.active()) !== first);
-  const next = await raft.active();
+  await until('another node is active', async () => (await raft.serving()) !== first);
+  const next = await raft.serving();
   assert.match(await backup(next, 'run', 'own'), /WARNING: The recovery window has lost .* became active/);
   const after = await reported(next);
   assert.partialDeepStrictEqual(after.own.lost, [{ from: before.own.from, cause: 'election' }]);
@@ -55,7 +54,6 @@ test('a directory that is not shared warns before and after an election, and com
   assert.match(refused.stderr, /no backup covers .* another node became active/);
   assert.match(await backup(next, 'restore', '-dry-run', time), /Using the backup "shared"/);
   assert.match(await backup(next, 'verify', time), /Using the backup "shared"/);
-  const recovered = await next.cli(['recover', '-yes', 'secret/']);
-  assert.equal(recovered.status, 0, recovered.stderr);
-  assert.equal(await get(next, 'app'), 1);
+  await next.command('recover', '-yes', 'secret/');
+  assert.equal(await next.get('app'), 1);
 });

@@ -2,15 +2,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { PostgresqlServer } from '../../../server/src/storage/testing/postgresql-server.ts';
+import { initialize } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import { initialize, startNode } from '../../acceptance/nodes/cluster.ts';
+import { startDatabase, startNode } from '../../../tools/cluster/postgresql.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 
 test('what a replica lacks when it takes over is written again, and nothing that was acknowledged is missing', async (t) => {
-  const first = await PostgresqlServer.start();
-  t.after(() => first[Symbol.asyncDispose]());
-  const replica = await first.replica();
-  t.after(() => replica[Symbol.asyncDispose]());
+  const first = await startDatabase(t);
+  const replica = disposeWith(t, await first.replica());
   const url = first
     .url('?target_session_attrs=read-write')
     .replace('/vault?', `,127.0.0.1:${replica.port}/vault?`);

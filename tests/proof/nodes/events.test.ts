@@ -2,14 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { type Site, startPair, startRaftCluster, staticSeal } from '../../../tools/cluster/builder.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import { needVault } from '../../../tools/need.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { becomesUnsealed, startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import { promote, type Site, startPair, staticSeal } from '../../acceptance/site.ts';
-import { Random } from '../../chaos/random.ts';
 import { Relay } from '../../chaos/relay.ts';
 import { syncSecret } from './secrets-operator.ts';
 import { documented, startProxy } from './vault-proxy.ts';
@@ -32,8 +30,7 @@ async function tokenFor(site: Site, folders: readonly string[], namespace = ''):
 }
 
 async function snapshot(site: Site, command: string, file: string): Promise<void> {
-  const { status, stderr } = await site.cli(['operator', 'raft', 'snapshot', command, file]);
-  assert.equal(status, 0, stderr);
+  await site.command('operator', 'raft', 'snapshot', command, file);
 }
 
 // Both mostly wait for a proxy to reconnect.
@@ -41,8 +38,8 @@ describe('consumers of events', { concurrency: true }, () => {
   test('on the active node and a standby node of a Raft cluster', { concurrency: false }, async (t) => {
     const extraConfig = `${staticSeal()}\ndisable_performance_standby = false`;
     const raft = await startRaftCluster(t, 'events', 3, { node: () => ({ extraConfig }) });
-    const first = await raft.active();
-    const standby = raft.sites.find((site) => site !== first) ?? assert.fail();
+    const first = await raft.serving();
+    const standby = raft.servers.find((site) => site !== first) ?? assert.fail();
     const { address, folder, tls } = standby.node;
     await insist(first, 'sys/mounts/old', { type: 'kv' });
     await insist(first, 'sys/namespaces/shop', {});
@@ -176,7 +173,7 @@ describe('consumers of events', { concurrency: true }, () => {
     await t.test('proxy and operator follow a snapshot restore', async () => {
       await writeForOperator(first, 'lost');
       await synced('lost');
-      const lost = `${DB}?version=${(await first.must('GET', DB)).data.metadata.version}`;
+      const lost = `${DB}?version=${(await first.read(DB)).metadata.version}`;
       await served(lost, 'lost');
       for (const path of [DB, `${FOLDER}/new`]) await cache(path, 'after the snapshot');
       await snapshot(first, 'restore', file);
@@ -188,9 +185,9 @@ describe('consumers of events', { concurrency: true }, () => {
 
     await t.test('proxy and operator follow a step-down', async () => {
       await cache(DB, 'before');
-      const former = await raft.active();
+      const former = await raft.serving();
       await insist(former, 'sys/step-down', {});
-      await writeForOperator(await activeOf(raft.sites.filter((site) => site !== former)), 'meanwhile');
+      await writeForOperator(await activeOf(raft.servers.filter((site) => site !== former)), 'meanwhile');
       await synced('meanwhile');
       await served(DB, 'meanwhile');
       await cache(DB, 'afterwards');
@@ -199,8 +196,7 @@ describe('consumers of events', { concurrency: true }, () => {
 
   test('behind the load balancer of a DR pair', { concurrency: false }, async (t) => {
     const { a, b } = await startPair(t, { seal: staticSeal() });
-    const balancer = await Relay.open(new Random(1));
-    t.after(() => balancer.close());
+    const balancer = await Relay.of(t);
     balancer.forwardTo(a.node.apiPort);
     const caFile = `${a.node.folder}/both.pem`;
     writeFileSync(caFile, [a, b].map(({ node }) => readFileSync(node.tls.caFile)).join('\n'));
@@ -227,8 +223,8 @@ describe('consumers of events', { concurrency: true }, () => {
       // A paused primary keeps its sockets, so once it is fenced it has to close both the subscription and the connection for reads.
       a.node.signal('SIGSTOP');
       await b.node.start();
-      await becomesUnsealed(b);
-      await promote(b);
+      await b.becomesUnsealed();
+      await b.promote();
       balancer.forwardTo(b.node.apiPort);
       a.node.signal('SIGCONT');
       await proxy.serves(DB, 'replicated');

@@ -6,21 +6,19 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { follow, initialize, type Site, startRaftNodes, startSite } from '../../../tools/cluster/builder.ts';
 import { type CliResult, runCli } from '../../../tools/cluster/cli.ts';
-import { until } from '../../../tools/cluster/node.ts';
+import { until, untilNone } from '../../../tools/cluster/node.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import { initialize, unseal } from '../../acceptance/nodes/cluster.ts';
-import { assertIntact, restartAll } from '../../acceptance/nodes/handover.ts';
-import { becomesUnsealed, hasVoters, startRaftNodes } from '../../acceptance/nodes/raft-cluster.ts';
-import { follow, operationToken, type Site, startSite } from '../../acceptance/site.ts';
+import { assertIntact, hasVoters, restartAll, unseal } from '../../acceptance/nodes/handover.ts';
 
 const run = promisify(execFile);
 
 test('the vault command operates a Raft cluster', async (t) => {
   const program = needVault();
   const raft = await startRaftNodes(t, 'r', 3, { retryJoin: false });
-  const [first, second, third] = raft.sites;
+  const [first, second, third] = raft.servers;
   assert.ok(first && second && third);
   const vault = async ({ node, rootToken }: Site, ...args: readonly string[]): Promise<string> =>
     (await run(program, args, { env: { HOME: node.folder, ...node.clientEnv(rootToken) } })).stdout;
@@ -32,7 +30,7 @@ test('the vault command operates a Raft cluster', async (t) => {
       return json.data !== undefined && condition(json.data);
     });
   await initialize([first]);
-  await raft.active();
+  await raft.serving();
 
   await t.test('join adds a voter, and a non-voter that promote gives a vote', async () => {
     const leader = [`-leader-ca-cert=@${first.node.clientEnv()['VAULT_CACERT']}`, first.node.address];
@@ -44,11 +42,11 @@ test('the vault command operates a Raft cluster', async (t) => {
     for (const site of [second, third]) {
       site.useKeysOf(first);
       await unseal(site);
-      await becomesUnsealed(site);
+      await site.becomesUnsealed();
     }
     await hasVoters(raft, 2);
     assert.deepEqual((await state(second)).NonVoters, ['r-2']);
-    assert.equal((await first.cli(['operator', 'raft', 'promote', 'r-2'])).status, 0);
+    await first.command('operator', 'raft', 'promote', 'r-2');
     await reaches('one voter can fail', (now) => now.healthy && now.failure_tolerance === 1);
   });
 
@@ -100,15 +98,10 @@ test('the vault command operates a Raft cluster', async (t) => {
     const documented = /^## Autopilot metrics$(.*?)^#/ms.exec(read('metrics-reference.md'))?.[1];
     const names = `${documented}${read('alerts.yml')}`.match(/\bvault_(?:autopilot|raft|etcd)_\w+/g) ?? [];
     assert.ok(names.length >= 9);
-    let missing: readonly string[] = names;
-    await until(
-      () => `the active node has ${missing.join(', ')}`,
-      async () => {
-        const { text } = await (await raft.active()).call('GET', 'sys/metrics?format=prometheus');
-        missing = names.filter((name) => !text.includes(name));
-        return missing.length === 0;
-      },
-    );
+    await untilNone('the active node lacks metrics', async () => {
+      const { text } = await (await raft.serving()).call('GET', 'sys/metrics?format=prometheus');
+      return names.filter((name) => !text.includes(name));
+    });
   });
 
   await t.test('demote takes a vote, and promote returns it', async () => {
@@ -124,7 +117,7 @@ test('the vault command operates a Raft cluster', async (t) => {
       await vault(first, 'operator', 'raft', 'autopilot', 'set-config', '-last-contact-threshold=3s');
       const primary = await startSite(t, 'primary');
       await follow(primary, first);
-      const secret = await operationToken(first);
+      const secret = await first.operationToken();
       const token = `-dr-token=${secret}`;
       assert.match(
         await vault(first, 'operator', 'raft', 'autopilot', 'get-config', token),
@@ -148,8 +141,8 @@ test('the vault command operates a Raft cluster', async (t) => {
   );
 
   await t.test('the remaining nodes restart with intact data', async () => {
-    const remaining = { sites: [first, second] };
+    const remaining = { servers: [first, second] };
     second.keys = first.keys;
-    await assertIntact(remaining, await operationToken(await restartAll(remaining)));
+    await assertIntact(remaining, await (await restartAll(remaining)).operationToken());
   });
 });

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { subscriberAt } from '../../../server/src/http/testing/events.ts';
 import { callApi } from '../../../tools/cluster/api.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 type Spec = {
   readonly address: string;

@@ -15,12 +15,11 @@ import { inspectSnapshot } from '../../../server/src/snapshot/inspect.ts';
 import { packSnapshot } from '../../../server/src/snapshot/pack.ts';
 import { systemEnv } from '../../../server/src/testing/system-env.ts';
 import { sized } from '../../../tools/campaign.ts';
+import { type Site, startRaftCluster } from '../../../tools/cluster/builder.ts';
 import { activeOf, healthOf, until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { insist } from '../../../tools/cluster/site.ts';
 import { declared } from '../../../tools/endpoints.ts';
-import { insist } from '../../acceptance/nodes/cluster.ts';
-import { startRaftCluster } from '../../acceptance/nodes/raft-cluster.ts';
-import type { Site } from '../../acceptance/site.ts';
 import { metricsOf } from '../../acceptance/workers/server.ts';
 import { type Reply, StreamClient, type StreamRequest, WAIT_MS_MAX } from './stream-client.ts';
 
@@ -266,7 +265,7 @@ async function becomesIdle(site: Site): Promise<void> {
 test('streams with wrong, cut, slow and abandoned bodies', async (t) => {
   const ports = [await freePort(), await freePort(), await freePort(), await freePort()];
   const sizeLimit = `max_request_size = ${9 * MIB}`;
-  const { sites, active: findActive } = await startRaftCluster(t, 'streams', 2, {
+  const { servers: sites } = await startRaftCluster(t, 'streams', 2, {
     node: (at) => ({
       launch: { env: { HOLDFAST_REQUEST_WORKERS: String(at + 1) } },
       listenerConfig: `${sizeLimit}\ntelemetry { unauthenticated_metrics_access = true }`,
@@ -283,7 +282,7 @@ test('streams with wrong, cut, slow and abandoned bodies', async (t) => {
     'the workers run',
     async () => (await metricsOf(withWorkers)).sum('vault_core_worker_running') === 2,
   );
-  let active = await findActive();
+  let active = await activeOf(sites);
   const fill = async (count: number) => {
     const data = { filler: NOISE.toString('hex', 0, MIB / 4) };
     for (let at = 0; at < count; at++) await insist(active, `secret/data/filler-${at}`, { data });

@@ -1,15 +1,15 @@
 /** HashiCorp's Vault Proxy with a cache of static secrets, set up as docs/events.md says. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 /** The proxy waits 10 s before each reconnect. After 5 minutes it would check its cache without any event. */
 const STALE_MS_MAX = 45_000;
@@ -34,17 +34,17 @@ export async function startProxy(
   caFile: string,
   token: string,
 ): Promise<VaultProxy> {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-proxy-'));
+  const workspace = new Workspace(t, 'proxy');
+  const { folder } = workspace;
   const address = `127.0.0.1:${await freePort()}`;
-  writeFileSync(`${folder}/token`, token);
+  workspace.write('token', token);
   const config = documented('cache_static_secrets')
     .replace(/^vault .*/, `vault {\n  address = "${server}"\n  ca_cert = "${caFile}"\n}`)
     .replace('/run/app', folder)
     .replace('127.0.0.1:8100', address);
   assert.ok(config.includes(server) && !config.includes('example.com'), config);
-  writeFileSync(`${folder}/proxy.hcl`, `${config}log_level = "debug"\nlog_file = "${folder}/proxy.log"\n`);
-  const daemon = new Daemon(t, [needVault(), 'proxy', `-config=${folder}/proxy.hcl`]);
-  t.after(async () => rmSync(folder, { recursive: true, force: true }));
+  workspace.write('proxy.hcl', `${config}log_level = "debug"\nlog_file = "${folder}/proxy.log"\n`);
+  const daemon = new Daemon(workspace, [needVault(), 'proxy', `-config=${folder}/proxy.hcl`]);
   const logged = (pattern: RegExp) => readFileSync(`${folder}/proxy.log`, 'utf8').match(pattern) ?? [];
   const subscriptions = () => logged(/finished pre-event stream update/g).length;
   await daemon.start(async () => subscriptions() > 0 && (await fetch(`http://${address}/v1/sys/leader`)).ok);

@@ -1,13 +1,15 @@
 /** docs/applications.md and docs/transit.md, run as written: operators set up each login, and the application reads its secret by it. */
 import assert from 'node:assert/strict';
-import { execFile, execFileSync } from 'node:child_process';
-import { generateKeyPairSync, sign } from 'node:crypto';
+import { execFileSync, spawn } from 'node:child_process';
+import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
+import { resultOf } from '../../../tools/cluster/cli.ts';
+import { signJwt } from '../../../tools/cluster/jwt.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 type Block = { readonly by: 'operator' | 'application'; readonly script: string };
 
@@ -22,7 +24,7 @@ function blocksOf(page: string): readonly Block[] {
 }
 
 /** A token as a build server signs it. */
-function jobToken(privateKey: Parameters<typeof sign>[2]): string {
+function jobToken(privateKey: KeyObject): string {
   const now = Math.floor(Date.now() / 1000);
   const claims = {
     iss: 'https://ci.example.com',
@@ -31,9 +33,7 @@ function jobToken(privateKey: Parameters<typeof sign>[2]): string {
     iat: now,
     exp: now + 600,
   };
-  const part = (json: object) => Buffer.from(JSON.stringify(json)).toString('base64url');
-  const signed = `${part({ alg: 'RS256', typ: 'JWT' })}.${part(claims)}`;
-  return `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`;
+  return signJwt({ alg: 'RS256', typ: 'JWT' }, claims, privateKey);
 }
 
 /** A CA, and the client certificate that it issues to the shop. */
@@ -60,14 +60,12 @@ test('every login of the page gives the application its secret', async (t) => {
     CI_JOB_TOKEN: jobToken(privateKey),
     PATH: `${join(ROOT, 'bin')}${delimiter}${process.env['PATH']}`,
   };
-  const run = (script: string, token: string) =>
-    new Promise<string>((resolve, reject) => {
-      const options = { cwd: folder, env: { ...env, ...(token !== '' && { VAULT_TOKEN: token }) } };
-      execFile('sh', ['-euc', script], options, (error, stdout, stderr) => {
-        if (error === null) resolve(stdout);
-        else reject(new Error(`${script}\n${stdout}${stderr}`));
-      });
-    });
+  const run = async (script: string, token: string) => {
+    const options = { cwd: folder, env: { ...env, ...(token !== '' && { VAULT_TOKEN: token }) } };
+    const { status, stdout, stderr } = await resultOf(spawn('sh', ['-euc', script], options));
+    assert.equal(status, 0, `${script}\n${stdout}${stderr}`);
+    return stdout;
+  };
 
   const said: string[] = [];
   let known = '';

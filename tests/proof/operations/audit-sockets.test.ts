@@ -5,14 +5,13 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Collector } from '../../../server/src/testing/collector.ts';
-import { runCli } from '../../../tools/cluster/cli.ts';
+import { joinPerformanceSet, type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
-import { joinPerformanceSet, promote, type Site, startPair, startSite } from '../../acceptance/site.ts';
 
 /** Makes a request on `site` that nothing else makes, and waits for both of its lines. */
 async function expectLogged(site: Site, name: string, ...collectors: readonly Collector[]): Promise<void> {
-  assert.equal((await site.call('GET', `cubbyhole/${name}`, undefined, { token: 'wrong' })).status, 403);
+  assert.equal(await site.statusOf(`cubbyhole/${name}`, 'wrong'), 403);
   for (const { lines } of collectors)
     await until(
       `${name} is logged`,
@@ -23,15 +22,15 @@ async function expectLogged(site: Site, name: string, ...collectors: readonly Co
 test('both devices keep working after a promotion, and readiness knows when their collector is down', async (t) => {
   const { a, b } = await startPair(t);
   const [tcp, agent] = [await Collector.start(t), await Collector.start(t, join(a.node.folder, 'log'))];
-  assert.equal((await a.cli(['audit', 'enable', 'socket', `address=${tcp.address}`])).status, 0);
-  assert.equal((await a.cli(['audit', 'enable', 'syslog', `address=${agent.address}`])).status, 0);
+  await a.command('audit', 'enable', 'socket', `address=${tcp.address}`);
+  await a.command('audit', 'enable', 'syslog', `address=${agent.address}`);
   await expectLogged(a, 'before', tcp, agent);
   await settled(a, b);
   await a.node.stop('SIGKILL');
   await Promise.all([tcp.stop(), agent.stop()]);
-  await assert.rejects(promote(b), /no audit device could be opened.*ECONNREFUSED/);
+  await assert.rejects(b.promote(), /no audit device could be opened.*ECONNREFUSED/);
   await Promise.all([tcp.listen(), agent.listen()]);
-  await promote(b);
+  await b.promote();
   await expectLogged(b, 'after', tcp, agent);
 });
 
@@ -47,14 +46,14 @@ test('requests fail while the only collector is down, and skip_test enables a de
   assert.match((await enable({})).text, /failed test message: could not connect/);
   assert.match((await enable({ skip_test: 'maybe' })).text, /skip_test.* must be true or false/);
   await enable({ skip_test: 'true', socket_type: '' });
-  assert.equal((await site.call('GET', 'sys/mounts')).status, 500);
+  assert.equal(await site.statusOf('sys/mounts'), 500);
   await collector.listen();
-  await until('it serves again', async () => (await site.call('GET', 'sys/mounts')).status === 200);
+  await until('it serves again', async () => (await site.statusOf('sys/mounts')) === 200);
   await expectLogged(site, 'back', collector);
   await collector.stop();
-  await until('it refuses', async () => (await site.call('GET', 'sys/mounts')).status === 500);
+  await until('it refuses', async () => (await site.statusOf('sys/mounts')) === 500);
   await collector.listen();
-  await until('it reconnects', async () => (await site.call('GET', 'sys/mounts')).status === 200);
+  await until('it reconnects', async () => (await site.statusOf('sys/mounts')) === 200);
 });
 
 test('an import brings a socket device, and a performance secondary logs to it', async (t) => {
@@ -66,8 +65,8 @@ test('an import brings a socket device, and a performance secondary logs to it',
   const collector = await Collector.start(t);
   await source.must('PUT', 'sys/audit/siem', { type: 'socket', options: { address: collector.address } });
   const from = [`-source-address=${source.node.address}`, `-source-ca-cert=${source.node.tls.caFile}`];
-  const env = { ...primary.node.clientEnv(primary.rootToken), VAULT_SOURCE_TOKEN: source.rootToken };
-  assert.equal((await runCli(['operator', 'import', ...from], { env })).status, 0);
+  const env = { VAULT_SOURCE_TOKEN: source.rootToken };
+  assert.equal((await primary.cli(['operator', 'import', ...from], { env })).status, 0);
   await expectLogged(primary, 'imported', collector);
   await joinPerformanceSet(primary, secondary);
   await expectLogged(secondary, 'in-the-region', collector);

@@ -13,9 +13,9 @@ import {
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { startSite, staticSeal } from '../../../tools/cluster/builder.ts';
 import { type TlsOptions, writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import { startSite, staticSeal } from '../../acceptance/site.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { parseConfig } from '../../../server/src/config/load.ts';
 import { ON_KUBERNETES, workspace } from '../../../server/src/deploy/testing/example.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { must, needPrograms, needPrometheus } from '../../../tools/need.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 const manifest = readFileSync(join(ROOT, 'packaging', 'kubernetes', 'holdfast.yaml'), 'utf8');
 const compose = readFileSync(join(ROOT, 'packaging', 'compose', 'compose.yaml'), 'utf8');

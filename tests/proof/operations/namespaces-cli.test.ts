@@ -1,17 +1,13 @@
 /** The command line with namespaces, against a real server. Each test builds on the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { run } from '../../../cli/src/run.ts';
-import { pretendedHost } from '../../../cli/src/testing/pretended-host.ts';
-import { startSite } from '../../acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
+import { runInProcess } from '../../../tools/cluster/cli-in-process.ts';
 
 const site = await startSite({ after }, 'teams');
 
-async function cli(line: string, env: Readonly<Record<string, string>> = {}) {
-  const host = pretendedHost({ env: { ...site.node.clientEnv(site.rootToken), ...env } });
-  const status = await run(host, 'holdfast', line.split(' '));
-  return { status, stdout: host.out(), stderr: host.err() };
-}
+const cli = (line: string, env: Readonly<Record<string, string>> = {}) =>
+  runInProcess(line.split(' '), { ...site.node.clientEnv(site.rootToken), ...env });
 
 async function must(line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
   const { status, stdout, stderr } = await cli(line, env);

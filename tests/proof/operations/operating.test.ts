@@ -1,12 +1,12 @@
 /** docs/operating.md, docs/metrics-reference.md, docs/alerts.yml and docs/grafana.json name what a running pair really answers. */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { until } from '../../../tools/cluster/node.ts';
+import { follow, startSite, staticSeal } from '../../../tools/cluster/builder.ts';
+import { until, untilNone } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
-import { follow, startSite, staticSeal } from '../../acceptance/site.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -44,10 +44,7 @@ test('every metric of the alert rules and of the page for operators is there, on
     startSite(t, 'a', { extraConfig: listener(ports[0]), seal: staticSeal() }),
     startSite(t, 'b', { extraConfig: listener(ports[1]) }),
   ]);
-  await a.must('POST', 'sys/audit/file', {
-    type: 'file',
-    options: { file_path: join(a.node.folder, 'audit.log') },
-  });
+  await a.auditToFile();
   await follow(a, b);
   const [, replicationMetrics = ''] =
     /^## Replication metrics$(.*?)^#/ms.exec(read('docs/metrics-reference.md')) ?? [];
@@ -69,17 +66,11 @@ test('every metric of the alert rules and of the page for operators is there, on
   // Tokens, leases and audit devices are the primary's alone; the figures of replication are on both sides.
   const expected = [[...named], [...named].filter((name) => name.includes('_replication_'))];
   for (const [i, port] of ports.entries()) {
-    let missing: readonly string[] = [];
     // Some gauges are taken every ten seconds.
-    await until(
-      () => `port ${port} has ${missing.join(', ')}`,
-      async () => {
-        const there = new Set(await namesAt(port));
-        missing = (expected[i] ?? []).filter((name) => !there.has(name));
-        return missing.length === 0;
-      },
-    );
-    assert.deepEqual(missing, []);
+    await untilNone(`port ${port} lacks metrics`, async () => {
+      const there = new Set(await namesAt(port));
+      return (expected[i] ?? []).filter((name) => !there.has(name));
+    });
   }
 
   await t.test('and so is every metric and label of the Grafana dashboard', async () => {
@@ -89,14 +80,11 @@ test('every metric of the alert rules and of the page for operators is there, on
     });
     let missing = seriesOfDashboard();
     assert.ok(missing.length >= 25);
-    await until(
-      () => `the primary has ${missing.join(', ')}`,
-      async () => {
-        const { text } = await a.call('GET', 'sys/metrics?format=prometheus');
-        missing = missing.filter((series) => !series.test(text));
-        return missing.length === 0;
-      },
-    );
+    await untilNone('the primary lacks series', async () => {
+      const { text } = await a.call('GET', 'sys/metrics?format=prometheus');
+      missing = missing.filter((series) => !series.test(text));
+      return missing;
+    });
   });
 
   await t.test('and the command line shows topology, lag and events without a token', async () => {
@@ -105,7 +93,7 @@ test('every metric of the alert rules and of the page for operators is there, on
     assert.match(await shown('lag'), /^b +\S+:00Z +[\d.]+ +\d+ +(true|false)$/m);
     assert.match(await shown('events'), /^\S+Z +info +This cluster follows "a"/m);
     for (const bad of ['lag?window=49h', 'lag?window=-1h', 'events?limit=0']) {
-      assert.equal((await b.call('GET', `sys/replication/dr/${bad}`)).status, 400, bad);
+      assert.equal(await b.statusOf(`sys/replication/dr/${bad}`), 400, bad);
     }
   });
 });
@@ -115,7 +103,7 @@ test('health answers a load balancer as the page says, and a probe that replaces
   const [, live] = /livenessProbe:\s+httpGet: \{ path: "\/v1\/([^"]+)"/.exec(page) ?? [];
   assert.ok(live !== undefined);
   const site = await startSite(t, 'a');
-  const status = async (path: string) => (await site.call('GET', path, undefined, { token: '' })).status;
+  const status = (path: string) => site.statusOf(path, '');
   assert.deepEqual([await status('sys/health'), await status(live)], [200, 200]);
   await site.must('PUT', 'sys/seal');
   assert.deepEqual([await status('sys/health'), await status(live)], [503, 200]);
@@ -150,7 +138,7 @@ test('a node without cluster_name reports its cluster while it is sealed, and pr
     await node.start();
     return (await node.call('GET', 'sys/metrics?format=prometheus')).text;
   };
-  writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(/^cluster_name.*/m, ''));
+  node.reconfigure(/^cluster_name.*/m, '');
   assert.match(await scrapeAfterRestart(), /^vault_core_unsealed\{cluster="unknown"\} 0$/m);
   await site.unseal();
   const text = await scrapeAfterRestart();

@@ -7,10 +7,10 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ServerProcess, serverHome } from '../../../server/src/testing/server-process.ts';
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { needBundledEtcd } from '../../../tools/need.ts';
-import { staticSeal } from '../../acceptance/site.ts';
 
 const MANUAL = readFileSync(new URL('../../../docs/initialize.md', import.meta.url), 'utf8');
 const EXAMPLE = /```hcl\n(.*?)```/s.exec(MANUAL)?.[1] ?? '';

@@ -1,21 +1,20 @@
 /** Service registration with a real Consul agent, which requires a client certificate and a token. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import { createSite } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
-import { ClusterNode, until } from '../../../tools/cluster/node.ts';
+import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { needConsul } from '../../../tools/need.ts';
-import { type Cleanup, Site } from '../../acceptance/site.ts';
 
 const TOKEN = 'f6d1d0a4-1f6c-4b52-9a57-0c3b5c1f7e11';
 
-async function startConsul(t: Cleanup, folder: string) {
-  const tls = await writeTlsFiles(folder);
+async function startConsul(workspace: Workspace) {
+  const tls = await writeTlsFiles(workspace.folder);
   const [http, https] = [await freePort(), await freePort()];
   const config = {
     ports: {
@@ -31,8 +30,8 @@ async function startConsul(t: Cleanup, folder: string) {
     ...{ bind_addr: '127.0.0.1', disable_update_check: true, primary_datacenter: 'dc1' },
     acl: { enabled: true, default_policy: 'deny', tokens: { master: TOKEN, agent: TOKEN } },
   };
-  writeFileSync(join(folder, 'consul.json'), JSON.stringify(config));
-  const daemon = new Daemon(t, [needConsul(), 'agent', '-dev', `-config-file=${folder}/consul.json`]);
+  const file = workspace.write('consul.json', JSON.stringify(config));
+  const daemon = new Daemon(workspace, [needConsul(), 'agent', '-dev', `-config-file=${file}`]);
   const read = async (path: string): Promise<AnyJson> =>
     (await fetch(`http://127.0.0.1:${http}/v1/${path}`, { headers: { 'x-consul-token': TOKEN } })).json();
   const start = () => daemon.start(async () => 'Config' in (await read('agent/self')));
@@ -41,8 +40,8 @@ async function startConsul(t: Cleanup, folder: string) {
 }
 
 test('the service has the tags and the check of Vault, outlives a restart of Consul, and ends with the server', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-consul-'));
-  const consul = await startConsul(t, folder);
+  const workspace = new Workspace(t, 'consul');
+  const consul = await startConsul(workspace);
   const extraConfig = `service_registration "consul" {
     address       = "https://127.0.0.1:${consul.https}"
     token         = "expired"
@@ -54,11 +53,8 @@ test('the service has the tags and the check of Vault, outlives a restart of Con
     tls_cert_file = "${consul.tls.certFile}"
     tls_key_file  = "${consul.tls.keyFile}"
   }`;
-  const node = await ClusterNode.create({ name: 'a', folder: join(folder, 'a'), extraConfig });
-  t.after(async () => {
-    await node.retire();
-    rmSync(folder, { recursive: true, force: true });
-  });
+  const site = await createSite(workspace, 'a', { extraConfig });
+  const { node } = site;
   const id = `secrets:127.0.0.1:${node.apiPort}`;
   const shows = (wanted: string) =>
     until(`Consul shows ${wanted}`, async () => {
@@ -71,7 +67,7 @@ test('the service has the tags and the check of Vault, outlives a restart of Con
     /Consul returned status 403/.test(readFileSync(node.logFile, 'utf8')),
   );
   const reload = (old: string, text: string) => {
-    writeFileSync(node.configFile, readFileSync(node.configFile, 'utf8').replace(old, text));
+    node.reconfigure(old, text);
     node.signal('SIGHUP');
   };
   reload('expired', TOKEN);
@@ -87,7 +83,6 @@ test('the service has the tags and the check of Vault, outlives a restart of Con
     },
   );
 
-  const site = new Site(node);
   const init = await site.must('PUT', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
   Object.assign(site, { keys: init.keys, rootToken: init.root_token, threshold: 1 });
   await shows('east,standby,initialized critical Vault Sealed');

@@ -1,15 +1,15 @@
 /** The API server of Kubernetes on its etcd, with RBAC. There is no kubelet, so the test sets the status of each pod. */
 import { execFile } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
+import type { Cleanup } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
+import { Workspace } from '../../../tools/cluster/workspace.ts';
 import { needEtcd, needKubeApiserver, needPrograms } from '../../../tools/need.ts';
-import type { Cleanup } from '../../acceptance/site.ts';
 
 /** The namespace, and the service account in it. */
 export const VAULT = 'vault';
@@ -22,17 +22,18 @@ export type Kubernetes = Awaited<ReturnType<typeof startKubernetes>>;
 /** `enter` runs a program in the network namespace that has `host`. */
 export async function startKubernetes(t: Cleanup, host = '127.0.0.1', enter: readonly string[] = []) {
   needPrograms('curl');
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-kubernetes-'));
+  const workspace = new Workspace(t, 'kubernetes');
+  const { folder } = workspace;
   const { caFile, certFile, keyFile } = await writeTlsFiles(folder, { hosts: [host] });
   const [port, etcdPort, peerPort] = [await freePort(), await freePort(), await freePort()];
   const etcdUrl = `http://127.0.0.1:${etcdPort}`;
   const server = `https://${host}:${port}`;
   writeFileSync(join(folder, 'tokens.csv'), `${ADMIN_TOKEN},admin,1,system:masters\n`);
-  const etcd = new Daemon(t, [
+  const etcd = new Daemon(workspace, [
     ...[...enter, needEtcd(), `--data-dir=${folder}/etcd`, `--listen-peer-urls=http://127.0.0.1:${peerPort}`],
     ...[`--listen-client-urls=${etcdUrl}`, `--advertise-client-urls=${etcdUrl}`],
   ]);
-  const apiServer = new Daemon(t, [
+  const apiServer = new Daemon(workspace, [
     ...[...enter, needKubeApiserver(), `--etcd-servers=${etcdUrl}`, '--endpoint-reconciler-type=none'],
     ...[`--bind-address=${host}`, `--advertise-address=${host}`, `--secure-port=${port}`],
     ...[`--tls-cert-file=${certFile}`, `--tls-private-key-file=${keyFile}`, `--client-ca-file=${caFile}`],
@@ -44,10 +45,6 @@ export async function startKubernetes(t: Cleanup, host = '127.0.0.1', enter: rea
     ...[`--service-account-key-file=${certFile}`, `--service-account-signing-key-file=${keyFile}`],
     '--service-cluster-ip-range=10.96.0.0/24',
   ]);
-  t.after(async () => {
-    await Promise.all([apiServer.kill(), etcd.kill()]);
-    rmSync(folder, { recursive: true, force: true });
-  });
 
   /** Sends a request as the administrator. Throws unless it succeeds. */
   async function must(method: string, path: string, body?: object): Promise<AnyJson> {
@@ -74,7 +71,7 @@ export async function startKubernetes(t: Cleanup, host = '127.0.0.1', enter: rea
     return stdout === 'ok' ? {} : JSON.parse(stdout);
   }
 
-  const start = () => apiServer.start(() => must('GET', '/readyz').then(Boolean));
+  const start = () => apiServer.start(() => must('GET', '/readyz'));
   await etcd.start(async () => /ready to serve client requests/.test(etcd.output));
   await start();
   const metadata = { name: VAULT };

@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { execStanza, runHook } from '../../../server/src/hooks/testing/configured.ts';
 import { POD_FOLDER } from '../../../server/src/outside/pod-files.ts';
 import { discover } from '../../../server/src/raft/discovery/discover.ts';
-import { ClusterNode, type NodeOptions, until } from '../../../tools/cluster/node.ts';
+import { createSite, follow, type Site, startSite } from '../../../tools/cluster/builder.ts';
+import { type NodeOptions, until } from '../../../tools/cluster/node.ts';
 import { needRoot } from '../../../tools/need.ts';
-import { follow, type Site, startSite } from '../../acceptance/site.ts';
 import { World } from '../../chaos/world.ts';
 import { example, followsTheHighestEpoch } from '../hosts/hook-examples.ts';
 import { type Kubernetes, startKubernetes, VAULT } from './kube-apiserver.ts';
@@ -89,13 +89,7 @@ test('a new node without a service account does not start', async (t) => {
   const options = inPod('c');
   const hidden = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs none /var/run && exec "$0" "$@"'];
   const launch = { ...options.launch, prefix: hidden };
-  const node = await ClusterNode.create({
-    name: 'c',
-    folder: join(kubernetes.folder, 'node'),
-    ...options,
-    launch,
-  });
-  t.after(() => node.retire());
+  const { node } = await createSite(t, 'c', { ...options, launch });
   await assert.rejects(node.start(), /needs the token of a service account/);
 });
 

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { appendFileSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { follow, joinPerformanceSet, type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { needPlugin } from '../../../tools/need.ts';
 import { familyOf, procFile } from '../../../tools/processes.ts';
-import { follow, joinPerformanceSet, promote, type Site, startSite } from '../../acceptance/site.ts';
 import { isolate } from '../../isolation.ts';
 
 isolate(() => needPlugin('test-plugin'));
@@ -34,7 +34,7 @@ async function startHost(t: TestContext) {
 
 /** Waits until the mount serves. */
 function pidAt(site: Site, mount: string): Promise<number> {
-  return eventually(async () => (await site.must('GET', `${mount}/process`)).data.pid);
+  return eventually(async () => (await site.read(`${mount}/process`)).pid);
 }
 
 /** A zombie has no command line. */
@@ -62,35 +62,30 @@ test('a plugin is contained', async (t) => {
         ...wrong,
       });
       await site.call('POST', 'sys/mounts/wrong', { type: 'wrong' });
-      assert.ok((await site.call('GET', 'wrong/process')).status >= 400, JSON.stringify(wrong));
+      assert.ok((await site.statusOf('wrong/process')) >= 400, JSON.stringify(wrong));
     }
     assert.deepEqual(pluginsOf(site), before);
   });
 
   await t.test("it has none of the server's environment", async () => {
-    const { env } = (await site.must('GET', 'faulty/process')).data;
+    const { env } = await site.read('faulty/process');
     assert.doesNotMatch(env.join('\n'), /OF_THE_SERVER|HOLDFAST_TEST/);
   });
 
   await t.test('its storage keys stay in their mount', async () => {
     await site.must('POST', 'sys/mounts/sibling', { type: 'faulty' });
     await site.must('POST', 'sibling/storage/key', { value: 'own' });
-    const { uuid } = (await site.must('GET', 'sys/mounts/sibling')).data;
+    const { uuid } = await site.read('sys/mounts/sibling');
     for (const key of ['key', `../../${uuid}/raw/key`, `/logical/${uuid}/raw/key`]) {
-      assert.ok((await site.call('GET', `faulty/storage/x?key=${key}`)).status >= 400, key);
+      assert.ok((await site.statusOf(`faulty/storage/x?key=${key}`)) >= 400, key);
       await site.call('POST', 'faulty/storage/x', { key, value: 'foreign' });
     }
-    assert.equal((await site.must('GET', 'sibling/storage/key')).data.value, 'own');
+    assert.equal((await site.read('sibling/storage/key')).value, 'own');
   });
 
   await t.test('a secrets engine logs nobody in', async () => {
     await site.must('POST', 'faulty/storage/users/ann', { value: 'password' });
-    const { json } = await site.call(
-      'POST',
-      'faulty/login',
-      { name: 'ann', password: 'password' },
-      { token: '' },
-    );
+    const { json } = await site.tryLogin('faulty/login', { name: 'ann', password: 'password' });
     assert.ok(!json.auth?.client_token);
   });
 
@@ -114,10 +109,7 @@ test('a plugin is contained', async (t) => {
 
   await t.test('a hanging request blocks neither writes nor a seal, which ends all plugins', async () => {
     const hanging = site.call('POST', 'faulty/fault/hang', {});
-    await until(
-      'the request hangs',
-      async () => (await site.call('GET', 'faulty/storage/hanging')).status === 200,
-    );
+    await until('the request hangs', async () => (await site.statusOf('faulty/storage/hanging')) === 200);
     await site.must('POST', 'sound/storage/key', { value: 'written' });
     const running = pluginsOf(site);
     assert.ok(running.includes(sound));
@@ -125,16 +117,16 @@ test('a plugin is contained', async (t) => {
     assert.ok((await hanging).status >= 500);
     await Promise.all(running.map(ended));
     await site.unseal();
-    const { checks } = (await site.must('GET', 'sys/replication/dr/readiness')).data;
+    const { checks } = await site.read('sys/replication/dr/readiness');
     assert.match(JSON.stringify(checks), /interrupted[^"]*faulty\//);
   });
 
   await t.test('a shutdown waits for a call', async () => {
     const slow = site.call('POST', 'sound/fault/slow', {});
-    await until('the call runs', async () => (await site.call('GET', 'sound/storage/slow')).status === 200);
+    await until('the call runs', async () => (await site.statusOf('sound/storage/slow')) === 200);
     await site.restart();
     assert.equal((await slow).status, 204);
-    assert.equal((await site.must('GET', 'sound/storage/slow')).data.value, 'finished');
+    assert.equal((await site.read('sound/storage/slow')).value, 'finished');
   });
 
   await t.test('no plugin outlives kill -9 of the server', async () => {
@@ -159,14 +151,14 @@ test('only a DR primary runs plugins, and a wrong binary closes only its mounts'
   await a.must('POST', 'sys/replication/dr/primary/demote', {});
   await ended(pid);
   appendFileSync(join(directory.path, binary.command), 'changed');
-  await promote(b);
+  await b.promote();
   const { status, text } = await b.call('GET', 'test/process');
   assert.ok(status >= 500 && /checksum|SHA-256/i.test(text), text);
 
   directory.add(needPlugin('test-plugin'));
   await eventually(() => b.must('GET', 'test/storage/live/one'));
   await b.must('PUT', 'sys/leases/revoke', { lease_id, sync: true });
-  assert.equal((await b.call('GET', 'test/storage/live/one')).status, 404);
+  assert.equal(await b.statusOf('test/storage/live/one'), 404);
 });
 
 test('on a performance secondary a plugin writes only local keys, and learns of replicated ones', async (t) => {
@@ -188,12 +180,8 @@ test('on a performance secondary a plugin writes only local keys, and learns of 
 
   for (const key of ['local/b', 'shared']) await b.must('POST', `test/storage/${key}`, { value: 'b' });
   const found = (site: Site) =>
-    Promise.all(
-      ['local/a', 'local/b', 'shared'].map(
-        async (key) => (await site.call('GET', `test/storage/${key}`)).status,
-      ),
-    );
+    Promise.all(['local/a', 'local/b', 'shared'].map((key) => site.statusOf(`test/storage/${key}`)));
   assert.deepEqual(await found(a), [200, 404, 200]);
   assert.deepEqual(await found(b), [404, 200, 200]);
-  await until('it is told', async () => (await b.must('GET', 'test/process')).data.invalidated === 'shared');
+  await until('it is told', async () => (await b.read('test/process')).invalidated === 'shared');
 });

@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { subscriberAt } from '../../../server/src/http/testing/events.ts';
+import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { needPlugin, needVault } from '../../../tools/need.ts';
-import { get, put, type Site, startSite } from '../../acceptance/site.ts';
 import { isolate } from '../../isolation.ts';
 import { startSource } from '../convert/source.ts';
 
@@ -57,7 +57,6 @@ function onBoth(name: string, check: (site: Site) => Promise<void>): void {
   for (const [host, site] of Object.entries({ vault, holdfast })) test(`${host}: ${name}`, () => check(site));
 }
 
-const read = async (site: Site, path: string) => (await site.must('GET', path)).data;
 const statusOf = async (site: Site, ...request: Parameters<Site['call']>) =>
   (await site.call(...request)).status;
 
@@ -68,7 +67,7 @@ async function logIn(site: Site, name: string) {
 }
 
 onBoth('mounts share a process, which has the registered arguments and environment', async (site) => {
-  const [one, two] = [await read(site, 'one/process'), await read(site, 'two/process')];
+  const [one, two] = [await site.read('one/process'), await site.read('two/process')];
   assert.deepEqual([one.pid, one.args, one.initialized], [two.pid, ['first', 'a b'], true]);
   assert.deepEqual(
     [one.options.color, one.options.plugin_name, one.options.plugin_type],
@@ -81,18 +80,18 @@ onBoth('mounts share a process, which has the registered arguments and environme
 onBoth('a plugin that does not multiplex has a process for each mount', async (site) => {
   await site.must('POST', 'sys/plugins/catalog/secret/single', { ...binary, args: ['-single'] });
   for (const path of ['left', 'right']) await site.must('POST', `sys/mounts/${path}`, { type: 'single' });
-  assert.notEqual((await read(site, 'left/process')).pid, (await read(site, 'right/process')).pid);
+  assert.notEqual((await site.read('left/process')).pid, (await site.read('right/process')).pid);
 });
 
 onBoth('storage puts, gets, lists and deletes', async (site) => {
   for (const key of ['a', 'b/c', 'b/d', 'ü x']) await site.must('POST', `two/storage/${key}`, { value: key });
   for (const [key, value] of Object.entries({ 'local/empty': '', 'keys/large': 'x'.repeat(400_000) })) {
     await site.must('POST', `two/storage/${key}`, { value });
-    assert.equal((await read(site, `two/storage/${key}`)).value, value);
+    assert.equal((await site.read(`two/storage/${key}`)).value, value);
   }
   await site.must('DELETE', 'two/storage/a');
   assert.equal(await statusOf(site, 'GET', 'two/storage/a'), 404);
-  assert.deepEqual((await read(site, 'two/storage?list=true')).keys, ['b/', 'keys/', 'local/', 'ü x']);
+  assert.deepEqual((await site.read('two/storage?list=true')).keys, ['b/', 'keys/', 'local/', 'ü x']);
   assert.deepEqual((await site.must('LIST', 'two/storage/b')).data.keys, ['c', 'd']);
   assert.equal(await statusOf(site, 'LIST', 'two/storage/none'), 404);
 });
@@ -156,7 +155,7 @@ onBoth('a lease is renewed within its limit, and revoked with its token', async 
   assert.deepEqual([lease.data, lease.lease_duration, lease.renewable], [{ name: 'a' }, 3600, true]);
   const { lease_duration } = await site.must('PUT', 'sys/leases/renew', { lease_id, increment: '9h' });
   assert.equal(Math.round(lease_duration / 3600), 3);
-  assert.equal((await read(site, 'one/storage/live/a')).value, 'renewed');
+  assert.equal((await site.read('one/storage/live/a')).value, 'renewed');
   await site.must('POST', 'auth/token/revoke', { token });
   await until('it is revoked', async () => (await statusOf(site, 'GET', 'one/storage/live/a')) === 404);
 });
@@ -180,14 +179,14 @@ onBoth('the system view has TTLs, identity and password policies', async (site) 
     policy: 'length = 8\nrule "charset" { charset = "0123" }',
   });
   const group = await site.must('POST', 'identity/group', { name: 'team', type: 'external' });
-  const { accessor } = await read(site, 'sys/auth/test');
+  const { accessor } = await site.read('sys/auth/test');
   await site.must('POST', 'identity/group-alias', {
     name: 'testers',
     mount_accessor: accessor,
     canonical_id: group.data.id,
   });
   const { client_token: token } = await logIn(site, 'cat');
-  const { data } = await site.must('GET', 'one/system?password_policy=pin', undefined, { token });
+  const data = await site.read('one/system?password_policy=pin', token);
   assert.deepEqual([data.default_ttl, data.max_ttl, data.local], [7200, 10_800, false]);
   const [alias] = data.entity.aliases;
   assert.deepEqual(
@@ -220,11 +219,11 @@ onBoth('a tune and a reload move a mount to another self-reported version', asyn
     type: 'versioned',
     config: { plugin_version: 'v1.0.0' },
   });
-  assert.ok((await read(site, 'versioned/process')).env.includes('TEST_PLUGIN_VERSION=v1.0.0'));
+  assert.ok((await site.read('versioned/process')).env.includes('TEST_PLUGIN_VERSION=v1.0.0'));
   await site.must('POST', 'sys/mounts/versioned/tune', { plugin_version: 'v1.1.0' });
   await site.must('POST', 'sys/plugins/reload/backend', { plugin: 'versioned' });
-  assert.ok((await read(site, 'versioned/process')).env.includes('TEST_PLUGIN_VERSION=v1.1.0'));
-  const mount = await read(site, 'sys/mounts/versioned');
+  assert.ok((await site.read('versioned/process')).env.includes('TEST_PLUGIN_VERSION=v1.1.0'));
+  const mount = await site.read('sys/mounts/versioned');
   assert.deepEqual([mount.running_plugin_version, mount.running_sha256], ['v1.1.0', binary.sha256]);
 });
 
@@ -240,15 +239,15 @@ onBoth("the KV plugin's versions, and a lease, outlast kill -9", async (site) =>
       ({ status }) => status === 200,
     );
   await isPrepared();
-  assert.equal((await read(site, 'sys/mounts/secret')).running_sha256, kv.sha256);
-  for (const value of [1, 2]) assert.equal((await put(site, 'shop/key', value)).json.data.version, value);
+  assert.equal((await site.read('sys/mounts/secret')).running_sha256, kv.sha256);
+  for (const value of [1, 2]) assert.equal((await site.put('shop/key', value)).json.data.version, value);
   const { lease_id } = await site.must('GET', 'one/creds/b');
   await site.stop('SIGKILL');
   await site.restart();
   await activeOf([site]);
   await isPrepared();
-  assert.equal(await get(site, 'shop/key'), 2);
-  assert.deepEqual((await read(site, 'secret/data/shop/key?version=1')).data, { value: 1 });
+  assert.equal(await site.get('shop/key'), 2);
+  assert.deepEqual((await site.read('secret/data/shop/key?version=1')).data, { value: 1 });
   assert.deepEqual((await site.must('LIST', 'secret/metadata')).data.keys, ['shop/']);
   await site.must('DELETE', 'secret/data/shop/key');
   const deleted = await site.call('GET', 'secret/data/shop/key');

@@ -1,10 +1,10 @@
 /** The storage, leases and logins of a plugin's mounts work after an export to a genuine Vault or OpenBao, wherever they began. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { activeOf, until } from '../../../tools/cluster/node.ts';
 import { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { needOpenBao, needPlugin, needVault } from '../../../tools/need.ts';
-import { type Site, startSite } from '../../acceptance/site.ts';
 import { isolate } from '../../isolation.ts';
 import { selected } from '../convert/area.ts';
 import { restoreInto, saveSnapshot, startSource } from '../convert/source.ts';
@@ -29,7 +29,7 @@ for (const name of selected('TARGETS', TARGETS)) {
     };
     for (const [path, body] of Object.entries(writes)) await source.must('POST', path, body);
     const group = (await source.must('POST', 'identity/group', { type: 'external', policies: ['app'] })).data;
-    const mount_accessor = (await source.must('GET', 'sys/auth')).data['test/'].accessor;
+    const mount_accessor = (await source.read('sys/auth'))['test/'].accessor;
     await source.must('POST', 'identity/group-alias', {
       name: 'testers',
       mount_accessor,

@@ -1,6 +1,7 @@
 /** A plugin with its external system, on its way from Vault through a failover. */
+
+import type { Cleanup, Site } from '../../../tools/cluster/builder.ts';
 import type { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
-import type { Cleanup, Site } from '../../acceptance/site.ts';
 
 export type Migrant = {
   /** Registers the plugin after the restore, if Vault had it built in. Other plugins arrive with Vault's catalog. */

@@ -44,7 +44,7 @@ async function migrate(t: TestContext, shape: typeof twoNodes): Promise<void> {
   await vault.stop();
 
   const { front, failOver } = await shape(t, vault, snapshot, directory);
-  assert.equal((await front.must('GET', 'sys/auth')).data['kerberos/'].closed, true);
+  assert.equal((await front.read('sys/auth'))['kerberos/'].closed, true);
   for (const { name, register, use } of migrants) {
     await t.test(`${name} serves after the restore`, async () => {
       await register?.(front);

@@ -1,16 +1,15 @@
-/** The DR pairs that a snapshot of Vault is restored into. */
-import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
 import { successOf } from '../../../tools/cluster/api.ts';
+import { type Cleanup, follow, Site, startSite } from '../../../tools/cluster/builder.ts';
+import { expectExit } from '../../../tools/cluster/cli.ts';
 import { eventually } from '../../../tools/cluster/eventually.ts';
 import { ClusterNode } from '../../../tools/cluster/node.ts';
 import type { PluginDirectory } from '../../../tools/cluster/plugin-directory.ts';
 import { isServed, startProduction } from '../../../tools/cluster/production.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { insist } from '../../../tools/cluster/site.ts';
-import { type Cleanup, follow, operationToken, promote, Site, startSite } from '../../acceptance/site.ts';
 import { PATIENT } from '../../production/on-call.ts';
 import { restoreInto } from '../convert/source.ts';
 
@@ -38,7 +37,7 @@ export const twoNodes: Shape = async (t, vault, snapshot, { setting: extraConfig
         ({ verdict }) => verdict.can_take_over,
       );
       await a.stop('SIGKILL');
-      await promote(b);
+      await b.promote();
       return b;
     },
   };
@@ -52,7 +51,7 @@ export const production: Shape = async (t, vault, snapshot, plugins) => {
   const [a, b] = deployment.sites;
   for (const { node } of [...a.servers, ...b.servers])
     cpSync(plugins.path, join(node.folder, PLUGINS_ON_HOST), { recursive: true });
-  const dr_operation_token = await operationToken(await b.active(), deployment.onCallToken);
+  const dr_operation_token = await (await b.active()).operationToken(deployment.onCallToken);
   await restoreInto(await a.active(), vault, '-keep-closed', snapshot);
   a.use(vault.keys, vault.rootToken, vault.threshold);
 
@@ -85,13 +84,9 @@ export const production: Shape = async (t, vault, snapshot, plugins) => {
     async failOver() {
       await settled(a, b);
       await a.stop('SIGKILL');
-      const { status, stdout, stderr } = await deployment.cli(await b.active(), [
-        'operator',
-        'dr',
-        'failover',
-        `-cluster=${b.name}`,
-      ]);
-      assert.equal(status, 0, stdout + stderr);
+      expectExit(
+        await deployment.cli(await b.active(), ['operator', 'dr', 'failover', `-cluster=${b.name}`]),
+      );
       return served();
     },
   };

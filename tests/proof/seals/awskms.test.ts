@@ -7,22 +7,18 @@ import { failsAs, openSeal, stanza } from '@holdfast/server/seal/testing/open-se
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import { needMoto } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { opensWithSeal } from '../convert/opened.ts';
 import { programOf, startSource } from '../convert/source.ts';
-import { runDuring, sealedServer } from './sealed-server.ts';
+import { startMoto } from '../moto.ts';
+import { sealedServer } from './sealed-server.ts';
 
 const REGION = 'eu-west-1';
 const KEYS = { access_key: 'AKIATEST', secret_key: 'test' };
 
 test('awskms against moto', async (t) => {
   const folder = scratchFolder(t, 'holdfast-seal-');
-  const port = await freePort();
-  const endpoint = `http://127.0.0.1:${port}`;
-  runDuring(t, 'python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], {
-    PYTHONPATH: needMoto(),
-  });
+  const { endpoint } = await startMoto(t);
   withVariables(t, { AWS_EC2_METADATA_DISABLED: 'true', AWS_ENDPOINT_URL_STS: endpoint, HOME: folder });
   const kms = async (action: string, body: object, region = REGION): Promise<AnyJson> => {
     const authorization = `AWS4-HMAC-SHA256 Credential=AKIATEST/20260101/${region}/kms/aws4_request, Signature=0`;
@@ -39,7 +35,7 @@ test('awskms against moto', async (t) => {
     (await kms('CreateKey', {}, region)).KeyMetadata.Arn;
   const seal = (kms_key_id: string, settings: object = KEYS) =>
     openSeal(t, stanza('awskms', { endpoint, region: REGION, kms_key_id, ...settings }));
-  const first = await until('moto answers', () => createKey().catch(() => undefined));
+  const first = await createKey();
 
   await t.test('an alias or another key changes the key ID, and the earlier key still unwraps', async () => {
     await kms('CreateAlias', { AliasName: 'alias/seal', TargetKeyId: first });

@@ -1,12 +1,11 @@
-/** A real server with an auto seal, and other programs that a test of a seal runs. */
+/** A real server with an auto seal. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { type ClusterNode, until } from '../../../tools/cluster/node.ts';
-import { startSite } from '../../acceptance/site.ts';
 
 export type SealedServer = {
   readonly node: ClusterNode;
@@ -24,16 +23,6 @@ export type SealedServer = {
   /** Restarts it, and waits until it has logged why it stays sealed. `operator diagnose` must predict that. */
   staysSealed(reason: RegExp): Promise<void>;
 };
-
-export function runDuring(
-  t: TestContext,
-  program: string,
-  args: readonly string[],
-  env: NodeJS.ProcessEnv,
-): void {
-  const child = spawn(program, args, { stdio: 'ignore', env: { PATH: process.env['PATH'], ...env } });
-  t.after(() => child.kill('SIGKILL'));
-}
 
 /** Starts and initializes a server, and writes a secret. Its root key has been rotated, so every restart unwraps the new one. */
 export async function sealedServer(

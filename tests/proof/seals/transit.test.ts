@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { join } from 'node:path';
@@ -7,12 +7,13 @@ import { test } from 'node:test';
 import { certificateFor, listening } from '@holdfast/server/outside/testing/proxies';
 import { failsAs, openSeal, stanza } from '@holdfast/server/seal/testing/open-seal';
 import { type AnyJson, callApi } from '../../../tools/cluster/api.ts';
+import { Daemon } from '../../../tools/cluster/daemon.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { needVault } from '../../../tools/need.ts';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
-import { runDuring, sealedServer } from './sealed-server.ts';
+import { sealedServer } from './sealed-server.ts';
 
 const POLICY =
   'path "transit/encrypt/*" { capabilities = ["update"] }\npath "transit/decrypt/*" { capabilities = ["update"] }';
@@ -32,15 +33,14 @@ for (const [name, program] of Object.entries({
       `-dev-listen-address=${host}`,
       '-dev-root-token-id=root',
     ];
-    runDuring(t, program(), ['server', ...flags, `-config=${folder}/alone.hcl`], { HOME: folder });
+    const command = [program(), 'server', ...flags, `-config=${folder}/alone.hcl`];
     const write = async (path: string, body: object = {}): Promise<AnyJson> => {
       const answer = await callApi({ address, caFile, token: 'root' }, 'POST', path, body);
       assert.ok(answer.status < 300, answer.text);
       return answer.json;
     };
-    await until(`${name} answers`, () =>
-      write('sys/policies/acl/seal', { policy: POLICY }).catch(() => undefined),
-    );
+    const daemon = new Daemon(t, command, { env: { PATH: process.env['PATH'], HOME: folder } });
+    await daemon.start(() => write('sys/policies/acl/seal', { policy: POLICY }));
     await write('sys/mounts/transit', { type: 'transit' });
     for (const key of ['a', 'b', 'server']) await write(`transit/keys/${key}`);
     const createToken = async (options: object = { period: '1h' }): Promise<string> =>
@@ -114,8 +114,7 @@ for (const [name, program] of Object.entries({
         await write('transit/keys/server/rotate');
         await write('auth/token/revoke', { token: old });
         await server.staysSealed(/expired or revoked/);
-        const { configFile } = server.node;
-        writeFileSync(configFile, readFileSync(configFile, 'utf8').replace(old, token));
+        server.node.reconfigure(old, token);
         server.node.signal('SIGHUP');
         await server.opens();
         await until(server.log, async () => server.log().includes('rewrapped the root key'));

@@ -2,32 +2,22 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { assertNotInMarkup } from '../absence.ts';
 import { violationsEverywhere } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { settled } from '../pending.ts';
-import { Visitor } from '../visitor.ts';
-
-type Data = Readonly<Record<string, unknown>>;
 
 const plugins = scratchFolder({ after }, 'holdfast-web-plugins-');
 const { server, browser } = await startDevSuite(`plugin_directory = "${plugins}"`);
 
+const visitor = await openLoggedIn(browser, server.address, server.rootToken, { stay: true });
+
 describe('access', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    visitor = await Visitor.open(browser, server.address, '/');
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, server.rootToken);
-  });
-
-  const read = async (path: string, method = 'GET'): Promise<Data> =>
-    Object((await server.call(method, path))['data']);
+  const read = async (path: string, method = 'GET') => (await server.call(method, path)).data;
 
   const login = (name: string, password: string) =>
     fetch(`${server.address}/v1/auth/userpass/login/${name}`, {
@@ -97,7 +87,7 @@ describe('access', () => {
     const found = await server.call('POST', 'auth/approle/role/billing/secret-id/lookup', {
       secret_id: secretId,
     });
-    assert.equal(Object(found['data']).secret_id_num_uses, 3);
+    assert.equal(found.data.secret_id_num_uses, 3);
     assert.deepEqual(await violationsEverywhere(visitor), []);
     await visitor.press('Done');
     await expect(visitor.button('New secret ID')).toBeVisible();
@@ -113,7 +103,7 @@ describe('access', () => {
     await visitor.press('Generate secret ID');
     const token = await visitor.copy('Copy wrapping token');
     const { data } = await server.call('POST', 'sys/wrapping/unwrap', { token });
-    assert.equal(typeof Object(data).secret_id, 'string');
+    assert.equal(typeof data.secret_id, 'string');
   });
 
   test('a configuration keeps what was saved, and keys are taken with their lines', async () => {
@@ -124,7 +114,7 @@ describe('access', () => {
       await server.call('POST', 'keys/keys/signer', { type: 'ecdsa-p256' });
       return server.call('GET', 'keys/keys/signer');
     });
-    const pem = String(Object(data).keys['1'].public_key).trim();
+    const pem = String(data.keys['1'].public_key).trim();
     await visitor.fill(/^Public keys/, `${pem}\n${pem}`);
     await visitor.fill(/^Default role/, 'ci');
     await visitor.press('Save');
@@ -176,7 +166,7 @@ describe('access', () => {
     await visitor.press('Create group');
     await visitor.heading('platform');
     const group = await read('identity/group/name/platform');
-    const entity = await read(`identity/entity/id/${String(Object(group['member_entity_ids'])[0])}`);
+    const entity = await read(`identity/entity/id/${String(group['member_entity_ids'][0])}`);
     assert.deepEqual([entity['name'], group['policies']], ['ann miller', ['default']]);
     await visitor.press('Edit');
     await visitor.press('Remove ann miller (ann2)');
@@ -190,8 +180,7 @@ describe('access', () => {
       policy: 'path "auth/userpass/users/*" { capabilities = ["read", "list"] }',
     });
     const made = await server.call('POST', 'auth/token/create', { policies: ['helpdesk'] });
-    const other = await Visitor.open(browser, server.address, '/');
-    await logIn(other, String(Object(made['auth']).client_token));
+    const other = await openLoggedIn(browser, server.address, String(made.auth.client_token));
     const entries = other.page.getByRole('navigation', { name: 'Areas' }).getByRole('link');
     await settled(other);
     await expect(entries).toHaveText([

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WitnessBucket } from '../../../server/src/witness/testing/bucket.ts';
-import { follow, operationToken, startSite } from '../../../tests/acceptance/site.ts';
+import { follow, startSite } from '../../../tools/cluster/builder.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { openChromium } from '../chromium.ts';
 import { expect } from '../expect.ts';
-import { givePrepared, logIn } from '../pair.ts';
+import { givePrepared, openLoggedIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const HOOK = 'hook "exec" {\n name = "move-dns"\n command = ["/bin/true"]\n}';
@@ -18,8 +18,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   await using browser = await openChromium();
   await follow(a, b, 'dublin');
 
-  const atA = await Visitor.open(browser, a.node.address);
-  await logIn(atA, a.rootToken);
+  const atA = await openLoggedIn(browser, a.node.address, a.rootToken);
   await atA.walk('/dr/auto-failover');
   await atA.see('Automatic failover is off.');
   await atA.press('Edit');
@@ -52,7 +51,7 @@ test('an operator arms automatic failover, reads its report, and overrides a los
   witness[Symbol.dispose]();
   await atA.go('/dr/failover');
   await atA.press('Hide this notice');
-  await givePrepared(atA, await operationToken(a));
+  await givePrepared(atA, await a.operationToken());
   await atA.see('Restore the witness, or choose to promote without it.');
   await atA.page.getByLabel('Promote without the witness').check();
   await atA.press('Promote frankfurt');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { follow, type Site, startUninitialized, staticSeal } from '../../../tests/acceptance/site.ts';
+import { follow, type Site, startUninitialized, staticSeal } from '../../../tools/cluster/builder.ts';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { expect } from '../expect.ts';

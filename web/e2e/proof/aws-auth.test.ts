@@ -1,12 +1,11 @@
 /** The AWS auth method in a real browser. SCREENSHOTS in the environment names a folder for pictures of its pages. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { signedLogin } from '@holdfast/api/aws-login';
 import { DIGESTS } from '@holdfast/core/backends/auth/aws/testing/signer';
 import { arnOf, identityXml } from '@holdfast/core/testing/backends/aws-auth';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
@@ -29,7 +28,7 @@ const sts = createServer(async ({ headers }, response) => {
 });
 
 test('an operator configures the method, denies a role tag and clears a nonce, and an IAM user logs in', async (t) => {
-  await once(sts.listen(0, '127.0.0.1'), 'listening');
+  const port = await listenLocally(sts);
   t.after(() => void sts.close());
   await using server = await DevServer.start();
   await using browser = await openChromium();
@@ -58,7 +57,7 @@ test('an operator configures the method, denies a role tag and clears a nonce, a
   await visitor.press('Log in');
   await visitor.heading('Overview');
   await visitor.walk('/auth/mount/aws/config?edit=client');
-  await visitor.fill(/^STS endpoint/, `http://127.0.0.1:${(sts.address() as AddressInfo).port}`);
+  await visitor.fill(/^STS endpoint/, `http://127.0.0.1:${port}`);
   await visitor.fill(/^IAM server ID header value/, 'prod');
   await visitor.button('Save').first().click();
   await visitor.see('Saved. The next login uses it.');
@@ -80,7 +79,7 @@ test('an operator configures the method, denies a role tag and clears a nonce, a
   await visitor.press('Create denied tag');
   await visitor.see('Expiration time');
   assert.deepEqual(
-    await server.call('LIST', 'auth/aws/roletag-denylist').then((answer) => Object(answer).data.keys),
+    await server.call('LIST', 'auth/aws/roletag-denylist').then((answer) => answer.data.keys),
     [tag],
   );
 

@@ -26,8 +26,7 @@ test('an AWS engine is configured, rotates its root key, and gives credentials o
     assert.deepEqual(await violations(visitor), []);
     return (await moto.call('sts', 'GetCallerIdentity', {}, keys)).Arn;
   }
-  await page.getByLabel('Stay logged in').check();
-  await logIn(visitor, server.rootToken);
+  await logIn(visitor, server.rootToken, { stay: true });
   await visitor.go('/secrets/enable');
   await page.getByRole('radio', { name: /^AWS/ }).check();
   await visitor.fill('Path', 'aws');

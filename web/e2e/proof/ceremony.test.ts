@@ -1,6 +1,7 @@
 /** Key ceremonies with mishaps: wrong keys, and page reloads. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { violations } from '../accessibility.ts';
 import { SitePair } from '../site-pair.ts';
 import type { Visitor } from '../visitor.ts';
@@ -9,15 +10,10 @@ const CEREMONY = 'sys/replication/dr/secondary/generate-operation-token';
 const WRONG = Buffer.alloc(33, 7).toString('base64');
 const MISFIT = 'The keys could not be combined: at least one was invalid.';
 
+const pair = disposeWith({ after }, await SitePair.start());
+await pair.follow();
+
 describe('a key ceremony', () => {
-  let pair: SitePair;
-
-  before(async () => {
-    pair = await SitePair.start();
-    await pair.follow();
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   async function give(holder: Visitor, label: string, button: string, key = ''): Promise<void> {
     await holder.fill(label, key);
     await holder.press(button);

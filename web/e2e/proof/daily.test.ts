@@ -1,9 +1,10 @@
 /** Daily work in a real browser: secrets, auth methods, policies, tokens, leases and audit devices. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import type { Locator } from 'playwright';
 import { Collector } from '../../../server/src/testing/collector.ts';
+import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { ROWS_PER_PAGE } from '../../src/components/filter.ts';
 import { fromUrl } from '../../src/route-paths.ts';
@@ -13,17 +14,9 @@ import { startDevSuite } from '../dev-server.ts';
 import { expect, withPath } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
-import { logIn } from '../pair.ts';
+import { logIn, openLoggedIn } from '../pair.ts';
 import { settled } from '../pending.ts';
 import { Visitor } from '../visitor.ts';
-
-type Data = Readonly<Record<string, unknown>>;
-
-function dataOf(answer: Data): Data {
-  const data = answer['data'];
-  assert.ok(typeof data === 'object' && data !== null);
-  return { ...data };
-}
 
 async function top(part: Locator): Promise<number> {
   return Number((await part.boundingBox())?.y);
@@ -31,20 +24,15 @@ async function top(part: Locator): Promise<number> {
 
 const { server, browser } = await startDevSuite();
 
+const visitor = await Visitor.open(browser, server.address, '/');
+visitor.page.on('dialog', (dialog) => {
+  // The browser's own question before a page with unsaved changes is left.
+  if (dialog.type() === 'beforeunload') void dialog.accept();
+  else visitor.complaints.push('a dialog was opened');
+});
+await logIn(visitor, server.rootToken, { stay: true });
+
 describe('daily work', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    visitor = await Visitor.open(browser, server.address, '/');
-    visitor.page.on('dialog', (dialog) => {
-      // The browser's own question before a page with unsaved changes is left.
-      if (dialog.type() === 'beforeunload') void dialog.accept();
-      else visitor.complaints.push('a dialog was opened');
-    });
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, server.rootToken);
-  });
-
   /** Asserts that the page has no accessibility violation on a desktop or a phone, and does not overflow. */
   async function accessible(): Promise<void> {
     await settled(visitor);
@@ -54,8 +42,6 @@ describe('daily work', () => {
     await visitor.page.setViewportSize({ width: 1280, height: 900 });
     assert.equal(width, 420, `${visitor.path} is wider than a phone`);
   }
-
-  const read = async (path: string): Promise<Data> => dataOf(await server.call('GET', path));
 
   test('a secret is created in rows, masked, and shown only when asked', async () => {
     await visitor.follow('Secrets');
@@ -84,7 +70,7 @@ describe('daily work', () => {
     await visitor.press('Show certificate');
     await visitor.see('second line');
     await assertAbsent(visitor.page.getByText('shop', { exact: true }), 'only that one is shown');
-    assert.deepEqual((await read('secret/data/app/db'))['data'], {
+    assert.deepEqual((await server.read('secret/data/app/db')).data, {
       user: 'shop',
       certificate: 'first line\nsecond line',
     });
@@ -97,7 +83,7 @@ describe('daily work', () => {
     await visitor.press('Create');
     await visitor.see('A secret exists or existed at this path');
     await visitor.see('check-and-set parameter did not match the current version');
-    assert.equal(Object.keys(dataOf({ data: (await read('secret/data/app/db'))['data'] })).length, 2);
+    assert.equal(Object.keys((await server.read('secret/data/app/db')).data).length, 2);
   });
 
   test('a new version is written as JSON, and wrong JSON is refused at its line', async () => {
@@ -114,7 +100,7 @@ describe('daily work', () => {
     await expect(visitor.page.getByLabel('Type 2')).toHaveValue('json');
     await visitor.press('Save');
     await visitor.see('Version 2');
-    assert.deepEqual((await read('secret/data/app/db'))['data'], {
+    assert.deepEqual((await server.read('secret/data/app/db')).data, {
       user: 'shop2',
       port: 5432,
       tls: { verify: true },
@@ -254,7 +240,7 @@ describe('daily work', () => {
       `/vault/auth?with=userpass%2F&redirect_to=${encodeURIComponent(bookmark('patch'))}`,
     );
     await user.page.getByLabel('Password', { exact: true }).waitFor();
-    await logIn(user, Object(auth).client_token);
+    await logIn(user, auth.client_token);
     await user.see('The values are hidden from you');
     for (const [name, wanted] of cases) {
       await rawSecret(`${folder}/${name}`, '{"a":"old","n":1.0,"z":null}');
@@ -275,7 +261,7 @@ describe('daily work', () => {
     }
     assert.deepEqual(user.complaints, []);
     await user.close();
-    await server.call('POST', 'auth/token/revoke', { token: Object(auth).client_token });
+    await server.call('POST', 'auth/token/revoke', { token: auth.client_token });
   });
 
   test('after a concurrent write, the stale edit is refused', async () => {
@@ -350,10 +336,10 @@ describe('daily work', () => {
     await expect(visitor.page.getByRole('link', { name: 'Edit from this version' })).toHaveCount(0);
     await visitor.go('/secrets/kv/secret/diff/app/db?from=2&to=3');
     await visitor.see('Version 2 is destroyed');
-    const { versions } = await read('secret/metadata/app/db');
+    const { versions } = await server.read('secret/metadata/app/db');
     assert.ok(typeof versions === 'object' && versions !== null);
     assert.deepEqual(
-      Object.values(versions).map((version: Data) => version['destroyed']),
+      Object.values<AnyJson>(versions).map(({ destroyed }) => destroyed),
       [false, true, false],
     );
   });
@@ -380,7 +366,7 @@ describe('daily work', () => {
     await visitor.see('These are the values of version 1');
     await visitor.press('Save');
     await visitor.see('Version 4');
-    assert.deepEqual((await read('secret/data/app/db'))['data'], {
+    assert.deepEqual((await server.read('secret/data/app/db')).data, {
       user: 'shop',
       certificate: 'first line\nsecond line',
     });
@@ -403,7 +389,7 @@ describe('daily work', () => {
     await visitor.page.getByLabel('Require check-and-set').check();
     await visitor.press('Save');
     const settings = async (): Promise<readonly unknown[]> => {
-      const data = await read('secret/metadata/app/db');
+      const data = await server.read('secret/metadata/app/db');
       return [
         data['max_versions'],
         data['delete_version_after'],
@@ -458,7 +444,7 @@ describe('daily work', () => {
     await visitor.fill('Value 1', '3');
     await visitor.press('Create');
     await visitor.heading('thing');
-    assert.deepEqual(await read('team/old/thing'), { limit: '3' });
+    assert.deepEqual(await server.read('team/old/thing'), { limit: '3' });
     await visitor.go('/secrets/kv/team~2Fold/create');
     await visitor.fill('Path', 'thing');
     await visitor.press('Create');
@@ -468,17 +454,18 @@ describe('daily work', () => {
     await server.call('POST', 'team/old/thing', { limit: '5' });
     await visitor.press('Save');
     await visitor.see('The secret was changed meanwhile.');
-    assert.deepEqual(await read('team/old/thing'), { limit: '5' });
+    assert.deepEqual(await server.read('team/old/thing'), { limit: '5' });
     await server.call('POST', 'team/old/thing', { limit: '3' });
     await visitor.press('Save');
     await visitor.heading('thing');
-    await until('it is saved', async () => (await read('team/old/thing'))['limit'] === '4');
+    await until('it is saved', async () => (await server.read('team/old/thing'))['limit'] === '4');
 
     const policy = 'path "team/old/*" { capabilities = ["create", "update"] }';
     await server.call('PUT', 'sys/policies/acl/writer', { policy });
     const { auth } = await server.call('POST', 'auth/token/create', { policies: ['writer'] });
-    const writer = await Visitor.open(browser, server.address, '/secrets/kv/team~2Fold/create');
-    await logIn(writer, Object(auth).client_token);
+    const writer = await openLoggedIn(browser, server.address, auth.client_token, {
+      path: '/secrets/kv/team~2Fold/create',
+    });
     await writer.heading('Create secret');
     await writer.fill('Path', 'thing');
     await writer.fill('Key 1', 'limit');
@@ -489,7 +476,7 @@ describe('daily work', () => {
     await writer.press('Create');
     await writer.see('The values are hidden from you');
     await writer.close();
-    await server.call('POST', 'auth/token/revoke', { token: Object(auth).client_token });
+    await server.call('POST', 'auth/token/revoke', { token: auth.client_token });
     await server.call('DELETE', 'sys/policies/acl/writer');
 
     await visitor.go('/secrets/mount/team~2Fold');
@@ -507,7 +494,7 @@ describe('daily work', () => {
     await visitor.press('Disable engine');
     await visitor.confirm('Disable', 'team/old/');
     await visitor.heading('Secrets');
-    await until('the engine is gone', async () => !('team/old/' in (await read('sys/mounts'))));
+    await until('the engine is gone', async () => !('team/old/' in (await server.read('sys/mounts'))));
   });
 
   test('a policy with a fault is refused at its line, then written, read and deleted', async () => {
@@ -534,7 +521,7 @@ describe('daily work', () => {
     await visitor.fill('Policy', policy.replace('lsit', 'list'));
     await visitor.press('Create policy');
     await visitor.heading('team-read');
-    assert.equal((await read('sys/policies/acl/team-read'))['policy'], policy.replace('lsit', 'list'));
+    assert.equal((await server.read('sys/policies/acl/team-read'))['policy'], policy.replace('lsit', 'list'));
     await visitor.press('Delete policy');
     await visitor.confirm('Delete', 'team-read');
     await visitor.heading('Policies');
@@ -569,7 +556,7 @@ describe('daily work', () => {
     await visitor.press('Save');
     await visitor.see('Saved. The next login uses it.');
     await accessible();
-    const user = await read('auth/userpass/users/bob');
+    const user = await server.read('auth/userpass/users/bob');
     assert.deepEqual([user['token_policies'], user['token_ttl']], [['reader'], 7200]);
 
     const bob = await Visitor.open(browser, server.address, '/login');
@@ -628,7 +615,7 @@ describe('daily work', () => {
     await visitor.press('Disable method');
     await visitor.confirm('Disable', 'userpass/');
     await visitor.heading('Auth methods');
-    await until('the method is gone', async () => !('userpass/' in (await read('sys/auth'))));
+    await until('the method is gone', async () => !('userpass/' in (await server.read('sys/auth'))));
   });
 
   test('tokens: created and shown once, looked up, renewed, revoked', async () => {
@@ -733,7 +720,7 @@ describe('daily work', () => {
     await visitor.see('Only one audit device is enabled');
     const { data } = await server.call('GET', 'sys/audit');
     const options = { address: agent.address, write_timeout: '5s', skip_test: 'true' };
-    assert.deepEqual(Object(data)['syslog/'].options, options);
+    assert.deepEqual(data['syslog/'].options, options);
     await visitor.press('Disable');
     await visitor.confirm('Disable', 'syslog/');
     await visitor.see('No audit device is enabled');
@@ -752,7 +739,7 @@ describe('daily work', () => {
     await intact(visitor);
     await visitor.press('Create');
     await visitor.heading('hostile');
-    const { data } = await read('secret/data/hostile');
+    const { data } = await server.read('secret/data/hostile');
     assert.deepEqual(Object.entries({ ...Object(data) }).sort(), Object.entries(document).sort());
 
     // Unlike toHaveText, this keeps white space as it is.

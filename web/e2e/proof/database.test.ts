@@ -17,8 +17,7 @@ test('a connection, a role and a static role are created in forms, and their cre
   await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address, '/');
   const { page } = visitor;
-  await page.getByLabel('Stay logged in').check();
-  await logIn(visitor, server.rootToken);
+  await logIn(visitor, server.rootToken, { stay: true });
   const copied = async () => ({
     username: await visitor.copy('Copy username'),
     password: await visitor.copy('Copy password'),

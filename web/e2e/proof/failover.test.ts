@@ -1,9 +1,9 @@
 /** A primary is lost and comes back while browsers are open on both sides. */
 
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import type { Locator } from 'playwright';
-import { operationToken, put } from '../../../tests/acceptance/site.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { assertAbsent } from '../absence.ts';
 import { primaryButtons, violations } from '../accessibility.ts';
 import { expect } from '../expect.ts';
@@ -20,26 +20,18 @@ import type { Visitor } from '../visitor.ts';
  */
 const LATE_MAX = 1;
 
+const pair = disposeWith({ after }, await SitePair.start());
+await pair.a.mountSecrets();
+await pair.a.put('before', 'kept');
+const a = await pair.visitAsRoot(pair.a, '/replication/dr');
+// The page is older than the secondary that it is going to ask.
+await Promise.all([a.page.waitForEvent('worker', { timeout: 120_000 }), pair.follow()]);
+await a.walk('/replication/dr');
+const b = await pair.visit(pair.b, '/dr-secondary');
+await a.see('Equal');
+await b.see('Streaming');
+
 describe('a failover with open browsers', () => {
-  let pair: SitePair;
-  let a: Visitor;
-  let b: Visitor;
-
-  before(async () => {
-    pair = await SitePair.start();
-    await pair.a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-    await put(pair.a, 'before', 'kept');
-    a = await pair.visit(pair.a, '/replication/dr');
-    await logIn(a, pair.a.rootToken);
-    // The page is older than the secondary that it is going to ask.
-    await Promise.all([a.page.waitForEvent('worker', { timeout: 120_000 }), pair.follow()]);
-    await a.walk('/replication/dr');
-    b = await pair.visit(pair.b, '/dr-secondary');
-    await a.see('Equal');
-    await b.see('Streaming');
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   /** The first link in the notice of a page whose server is not responding. */
   const suggestion = ({ page }: Visitor): Locator => page.locator('.under-way a').first();
 
@@ -135,7 +127,7 @@ describe('a failover with open browsers', () => {
   test('the secondary is promoted: its page shows the new role by itself', async () => {
     const other = await pair.visit(pair.b, '/dr-secondary/manage');
     await other.see('Role of this cluster');
-    const token = await operationToken(pair.b);
+    const token = await pair.b.operationToken();
     await b.follow('Promote');
     await b.fill('DR Operation Token', token);
     await b.press('Promote cluster');

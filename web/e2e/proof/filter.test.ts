@@ -1,44 +1,35 @@
 /** Finding one name among a thousand, by keyboard alone; and what the overview says of the versions. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { violationsEverywhere } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect, withPath } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { settled } from '../pending.ts';
-import { Visitor } from '../visitor.ts';
 
 const SECRETS = 1_000;
 
 const { server, browser } = await startDevSuite();
 
+const all = Array.from({ length: SECRETS }, (_, at) => `service-${String(at).padStart(4, '0')}`);
+for (let at = 0; at < SECRETS; at += 50) {
+  await Promise.all(
+    all.slice(at, at + 50).map((name) => server.call('POST', `secret/data/many/${name}`, { data: { name } })),
+  );
+}
+await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
+for (let at = 0; at < 25; at += 1) {
+  await server.call('PUT', `sys/policies/acl/team-${at}`, { policy: '# nothing' });
+  await server.call('POST', `auth/userpass/users/person-${at}`, { password: 'x' });
+  await server.call('POST', `sys/mounts/store-${at}`, { type: 'kv', description: `of team ${at}` });
+  await server.call('POST', `sys/auth/people-${at}`, { type: 'userpass' });
+}
+const visitor = await openLoggedIn(browser, server.address, server.rootToken, { stay: true });
+
 describe('a filter for long lists', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    const all = Array.from({ length: SECRETS }, (_, at) => `service-${String(at).padStart(4, '0')}`);
-    for (let at = 0; at < SECRETS; at += 50) {
-      await Promise.all(
-        all
-          .slice(at, at + 50)
-          .map((name) => server.call('POST', `secret/data/many/${name}`, { data: { name } })),
-      );
-    }
-    await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
-    for (let at = 0; at < 25; at += 1) {
-      await server.call('PUT', `sys/policies/acl/team-${at}`, { policy: '# nothing' });
-      await server.call('POST', `auth/userpass/users/person-${at}`, { password: 'x' });
-      await server.call('POST', `sys/mounts/store-${at}`, { type: 'kv', description: `of team ${at}` });
-      await server.call('POST', `sys/auth/people-${at}`, { type: 'userpass' });
-    }
-    visitor = await Visitor.open(browser, server.address, '/');
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, server.rootToken);
-  });
-
   const links = (list: string) => visitor.page.getByRole('list', { name: list }).getByRole('link');
   const focused = () => visitor.page.locator(':focus');
 

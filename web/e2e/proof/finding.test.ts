@@ -1,13 +1,12 @@
 /** Finding a secret, taking it to a terminal, and opening it in another tab. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { get, put, startSite } from '../../../tests/acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { assertLacks, assertNotInMarkup } from '../absence.ts';
 import { openChromium } from '../chromium.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { runLine } from '../terminal.ts';
-import { Visitor } from '../visitor.ts';
 
 const PATH = "-team/it's $HOME/Stripe key";
 const VALUE = 'a\'b"c $(false)\nEND\n\\';
@@ -15,13 +14,12 @@ const VALUE = 'a\'b"c $(false)\nEND\n\\';
 test('daily work across folders, terminals and tabs', async (t) => {
   const [site, browser] = await Promise.all([startSite(t, 'frankfurt'), openChromium()]);
   t.after(() => browser.close());
-  await site.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await put(site, encodeURI(PATH), VALUE);
-  const visitor = await Visitor.open(browser, site.node.address, '/secrets');
-  await logIn(visitor, site.rootToken);
+  await site.mountSecrets();
+  await site.put(encodeURI(PATH), VALUE);
+  const visitor = await openLoggedIn(browser, site.node.address, site.rootToken, { path: '/secrets' });
 
   await t.test('the search opens pages, mounts, policies and secrets by keyboard alone', async () => {
-    await site.must('PUT', 'sys/policies/acl/auditors', { policy: '# nothing' });
+    await site.putPolicy('auditors', '# nothing');
     const { keyboard } = visitor.page;
     const find = async (shortcut: string, typed: string, first: RegExp): Promise<void> => {
       await keyboard.press(shortcut);
@@ -70,11 +68,11 @@ test('daily work across folders, terminals and tabs', async (t) => {
     for (const button of ['Copy CLI command', 'Copy API call']) {
       await visitor.press('Read');
       assert.match(await run(button), /c \$\(false\)/);
-      await put(site, encodeURI(PATH), 'changed');
+      await site.put(encodeURI(PATH), 'changed');
       await visitor.press('Write');
       await assertLacks(visitor.dialog, /\$\(false\)/);
       await run(button);
-      assert.equal(await get(site, encodeURI(PATH)), VALUE);
+      assert.equal(await site.get(encodeURI(PATH)), VALUE);
     }
     await visitor.press('Close');
   });

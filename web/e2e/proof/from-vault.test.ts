@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { operationToken, startSite } from '../../../tests/acceptance/site.ts';
 import { saveSnapshot, startSource } from '../../../tests/proof/convert/source.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { assertLacks } from '../absence.ts';
 import { violationsEverywhere } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
-import { logIn } from '../pair.ts';
+import { logIn, openLoggedIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 async function submitShares(visitor: Visitor, keys: readonly string[]): Promise<void> {
@@ -23,8 +23,7 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
   await source.must('POST', 'sys/mounts/nomad', { type: 'nomad' });
   await source.must('POST', 'sys/mounts/kv', { type: 'kv' });
   await using browser = await openChromium();
-  const visitor = await Visitor.open(browser, site.node.address, '/storage/raft');
-  await logIn(visitor, site.rootToken);
+  const visitor = await openLoggedIn(browser, site.node.address, site.rootToken, { path: '/storage/raft' });
 
   await t.test('by a restore, after one that is cancelled and a dry run', async () => {
     await source.must('POST', 'kv/app', { value: 'one' });
@@ -59,7 +58,7 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.press('Close the message');
     Object.assign(site, { keys: source.keys, rootToken: source.rootToken });
     await logIn(visitor, site.rootToken);
-    assert.equal((await site.must('GET', 'kv/app')).data.value, 'one');
+    assert.equal((await site.read('kv/app')).value, 'one');
   });
 
   await t.test('by a warm standby', async () => {
@@ -85,14 +84,14 @@ test('the data of a Vault arrives without its unsupported mount', async (t) => {
     await visitor.follow('Switch over');
     await visitor.see('Switch over to dublin');
     await visitor.page.getByText('I already have a token').click();
-    await visitor.fill('DR Operation Token', await operationToken(site));
+    await visitor.fill('DR Operation Token', await site.operationToken());
     await visitor.press('Use this token');
     await visitor.press('Make dublin the primary');
     await visitor.confirm('Make dublin the primary', 'dublin');
     await visitor.see('Seal or stop all nodes of the source now');
     await source.node.stop();
     await visitor.see('dublin took over from source');
-    assert.equal((await site.must('GET', 'kv/app')).data.value, 'two');
+    assert.equal((await site.read('kv/app')).value, 'two');
     assert.deepEqual(visitor.complaints, []);
   });
 });

@@ -1,8 +1,8 @@
 /** Users in a hurry: what they paste, what they leave empty, and clicks that look right but could lose data. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { activationToken, operationToken, promote, put } from '../../../tests/acceptance/site.ts';
+import { after, describe, test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { violations } from '../accessibility.ts';
 import { expect } from '../expect.ts';
 import { logIn } from '../pair.ts';
@@ -10,19 +10,13 @@ import { settled } from '../pending.ts';
 import { SitePair } from '../site-pair.ts';
 import type { Visitor } from '../visitor.ts';
 
-describe('users in a hurry', () => {
-  let pair: SitePair;
-  let a: Visitor;
-  let b: Visitor;
+const pair = disposeWith({ after }, await SitePair.start());
+await pair.a.mountSecrets();
+const a = await pair.visit(pair.a);
+await logIn(a, pair.a.rootToken, { stay: true });
 
-  before(async () => {
-    pair = await SitePair.start();
-    await pair.a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-    a = await pair.visit(pair.a);
-    await a.page.getByLabel('Stay logged in').check();
-    await logIn(a, pair.a.rootToken);
-  });
-  after(() => pair[Symbol.asyncDispose]());
+describe('users in a hurry', () => {
+  let b: Visitor;
 
   /** Pastes through the clipboard, as users do, so that the browser's handling of line ends is tested. */
   async function paste({ page }: Visitor, label: string | RegExp, text: string): Promise<void> {
@@ -32,10 +26,9 @@ describe('users in a hurry', () => {
   }
 
   test('an activation token that an email wrapped into lines still enables a secondary', async () => {
-    const token = await activationToken(pair.a, 'dublin');
+    const token = await pair.a.activationToken('dublin');
     const mail = token.replace(/(.{60})/g, '$1\r\n> ');
-    b = await pair.visit(pair.b, '/replication/enable?mode=secondary');
-    await logIn(b, pair.b.rootToken);
+    b = await pair.visitAsRoot(pair.b, '/replication/enable?mode=secondary');
     await paste(b, /^Secondary activation token/, `> "${mail}"\r\n`);
     await expect(b.page.getByLabel(/^Secondary activation token/)).toHaveValue(token);
     await b.fill(/^CA file/, pair.a.node.tls.caFile);
@@ -73,7 +66,7 @@ describe('users in a hurry', () => {
     await a.page.getByText('This value ends').waitFor({ state: 'detached' });
     await a.press(/^(?:Create|Save)/);
     await a.heading('mail');
-    const { data } = await pair.a.must('GET', 'secret/data/mail');
+    const data = await pair.a.read('secret/data/mail');
     assert.deepEqual(data.data, { password: 'pass-of-the-mail' });
   });
 
@@ -83,7 +76,7 @@ describe('users in a hurry', () => {
     await a.see('is shown only now.');
     const look = async (): Promise<{ policies: readonly string[]; ttl: number }> => {
       const token = await a.copy('Copy token');
-      return (await pair.a.must('GET', 'auth/token/lookup-self', undefined, { token })).data;
+      return pair.a.read('auth/token/lookup-self', token);
     };
     const made = await look();
     assert.deepEqual(made.policies, ['default']);
@@ -141,8 +134,8 @@ describe('users in a hurry', () => {
   });
 
   test('a promotion that stops a healthy cluster says so, says "force", and calls the loss unknown', async () => {
-    await put(pair.a, 'before', 1);
-    await promote(pair.b);
+    await pair.a.put('before', 1);
+    await pair.b.promote();
     await a.heading('This cluster was replaced as primary');
     await a.follow('Manage');
     await a.press('Demote cluster');
@@ -152,7 +145,7 @@ describe('users in a hurry', () => {
     await a.confirm('Demote cluster', 'frankfurt');
     await a.see('Fenced primary, demoted');
     await a.follow('Promote');
-    await a.fill('DR Operation Token', await operationToken(pair.a));
+    await a.fill('DR Operation Token', await pair.a.operationToken());
     await expect(a.button('Promote cluster')).toHaveAttribute('aria-disabled', 'true');
     await a.page.getByLabel('Force promotion of this cluster').check();
     await a.press('Force promotion');

@@ -1,35 +1,29 @@
 /** Texts from elsewhere (ids, addresses, errors, what is typed) are shown as text, whatever they look like. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { sampleOf } from '../../../tools/campaign.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { expect, withPath } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
-import { initialise, type Keys, logIn, unseal } from '../pair.ts';
+import { initialise, logIn, unseal } from '../pair.ts';
 import { SitePair } from '../site-pair.ts';
 import type { Visitor } from '../visitor.ts';
 
 const TEXTS = sampleOf(HOSTILE, 5);
 
+const pair = disposeWith({ after }, await SitePair.uninitialized());
+const visitor = await pair.visit(pair.a);
+const keys = await initialise(visitor);
+await unseal(visitor, keys);
+await visitor.heading('Log in');
+visitor.page.on('dialog', (dialog) => {
+  // The browser's own question before a page with unsaved changes is left.
+  if (dialog.type() === 'beforeunload') void dialog.accept();
+  else visitor.complaints.push('a dialog was opened');
+});
+
 describe('hostile texts', () => {
-  let pair: SitePair;
-  let visitor: Visitor;
-  let keys: Keys;
-
-  before(async () => {
-    pair = await SitePair.uninitialized();
-    visitor = await pair.visit(pair.a);
-    keys = await initialise(visitor);
-    await unseal(visitor, keys);
-    await visitor.heading('Log in');
-    visitor.page.on('dialog', (dialog) => {
-      // The browser's own question before a page with unsaved changes is left.
-      if (dialog.type() === 'beforeunload') void dialog.accept();
-      else visitor.complaints.push('a dialog was opened');
-    });
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   test('there are a hundred of them', () => {
     assert.ok(HOSTILE.length >= 100, `${HOSTILE.length}`);
     assert.equal(new Set(HOSTILE).size, HOSTILE.length);

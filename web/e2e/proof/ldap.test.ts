@@ -5,7 +5,7 @@ import { PASSWORD, startOpenLdap } from '../../../tests/proof/ldap/servers.ts';
 import { violations } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
 import { DevServer } from '../dev-server.ts';
-import { logIn } from '../pair.ts';
+import { logIn, submitPassword } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 test('the engine and the auth method are set up in forms, and their credentials work', async (t) => {
@@ -14,8 +14,7 @@ test('the engine and the auth method are set up in forms, and their credentials 
   t.after(() => browser.close());
   const admin = await Visitor.open(browser, server.address, '/');
   const { page } = admin;
-  await page.getByLabel('Stay logged in').check();
-  await logIn(admin, server.rootToken);
+  await logIn(admin, server.rootToken, { stay: true });
   async function fill({ starttls: _on, ...fields }: Readonly<Record<string, unknown>>): Promise<void> {
     for (const [name, value] of Object.entries(fields))
       await page.locator(`[name="${name}"]`).fill(String(value));
@@ -92,10 +91,7 @@ test('the engine and the auth method are set up in forms, and their credentials 
   assert.deepEqual([await violations(admin), admin.complaints], [[], []]);
 
   const visitor = await Visitor.open(browser, server.address, '/');
-  await visitor.page.getByLabel('Method').selectOption({ label: 'LDAP' });
-  await visitor.fill('Username', 'Ann');
-  await visitor.fill('Password', 'wrong');
-  await visitor.press('Log in');
+  await submitPassword(visitor, 'Ann', 'wrong', 'LDAP');
   await visitor.alert.getByText('invalid credentials').waitFor();
   await visitor.fill('Password', PASSWORD);
   await visitor.press('Log in');

@@ -1,33 +1,28 @@
 /** What was typed, and what is shown once, is not lost: by a link, by going back, by closing, by the end of a session. */
 import assert from 'node:assert/strict';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { assertEmpty, assertNotInMarkup } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect, withPath } from '../expect.ts';
-import { logIn } from '../pair.ts';
+import { logIn, openLoggedIn, submitPassword } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const { server, browser } = await startDevSuite();
 
-describe('leaving a page', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    await server.call('PUT', 'sys/policies/acl/writer', {
-      policy: 'path "secret/*" { capabilities = ["create", "read", "update", "list"] }',
-    });
-    await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
-    for (const name of ['ann', 'bob']) {
-      await server.call('POST', `auth/userpass/users/${name}`, {
-        password: 'pass',
-        token_policies: 'writer',
-      });
-    }
-    visitor = await Visitor.open(browser, server.address, '/');
-    await logIn(visitor, server.rootToken);
+await server.call('PUT', 'sys/policies/acl/writer', {
+  policy: 'path "secret/*" { capabilities = ["create", "read", "update", "list"] }',
+});
+await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
+for (const name of ['ann', 'bob']) {
+  await server.call('POST', `auth/userpass/users/${name}`, {
+    password: 'pass',
+    token_policies: 'writer',
   });
+}
+const visitor = await openLoggedIn(browser, server.address, server.rootToken);
 
+describe('leaving a page', () => {
   const back = (): Promise<unknown> => visitor.page.evaluate('history.back()');
   const field = (label: string, at = visitor) => at.page.getByLabel(label, { exact: true });
 
@@ -136,8 +131,7 @@ describe('leaving a page', () => {
   });
 
   test('the browser asks before it closes the tab', async () => {
-    const other = await Visitor.open(browser, server.address, '/');
-    await logIn(other, server.rootToken);
+    const other = await openLoggedIn(browser, server.address, server.rootToken);
     await other.follow('Auth methods');
     await other.follow('userpass/');
     await other.follow('Create user');
@@ -184,10 +178,7 @@ describe('leaving a page', () => {
 
   async function logInAs(name: string, at: Visitor): Promise<void> {
     await at.heading('Log in');
-    await at.page.getByLabel('Method').selectOption({ label: 'Username' });
-    await at.fill('Username', name);
-    await at.fill('Password', 'pass');
-    await at.press('Log in');
+    await submitPassword(at, name, 'pass');
     await at.page.locator('main h1').filter({ hasNotText: 'Log in' }).waitFor();
   }
 

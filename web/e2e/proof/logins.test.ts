@@ -9,10 +9,10 @@ import { certify } from '@holdfast/core/base/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import type { Route } from 'playwright';
 import { serveOutside } from '../../../tests/acceptance/outside.ts';
-import { startSite } from '../../../tests/acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const UNAUTH = { listing_visibility: 'unauth' };
@@ -71,12 +71,8 @@ describe('logins', () => {
 
   test('AppRole: ids as they are pasted, and a wrong one is refused in the words of the server', async () => {
     const visitor = await at('AppRole');
-    const { data: id } = (await server.call('GET', 'auth/approle/role/billing/role-id')) as {
-      data: { role_id: string };
-    };
-    const { data: secret } = (await server.call('POST', 'auth/approle/role/billing/secret-id', {})) as {
-      data: { secret_id: string };
-    };
+    const { data: id } = await server.call('GET', 'auth/approle/role/billing/role-id');
+    const { data: secret } = await server.call('POST', 'auth/approle/role/billing/secret-id', {});
     await visitor.see('Enter role ID and secret ID.');
     await visitor.fill('Role ID', ` ${id.role_id} `);
     await visitor.fill('Secret ID', 'wrong');
@@ -109,8 +105,9 @@ describe('logins', () => {
   test('GitHub: set up in the forms, then a member logs in', async () => {
     const { server: github } = await serveOutside(cleanup, testGitHub, 'http');
     await server.call('POST', 'sys/auth/github', { type: 'github' });
-    const admin = await Visitor.open(browser, server.address, '/auth/mount/github/config');
-    await logIn(admin, server.rootToken);
+    const admin = await openLoggedIn(browser, server.address, server.rootToken, {
+      path: '/auth/mount/github/config',
+    });
     await admin.fill(/^Base URL/, github.url);
     // The form must not send the ID of the first organization with the name of the second.
     for (const [name, id] of [

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { operationToken } from '../../../tests/acceptance/site.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { violations } from '../accessibility.ts';
-import { logIn } from '../pair.ts';
 import { SitePair } from '../site-pair.ts';
 
 test('a rekey that no secondary has shows on the overview, and is carried over on the page that follows', async () => {
@@ -14,14 +12,13 @@ test('a rekey that no secondary has shows on the overview, and is carried over o
   const { nonce } = await a.must('PUT', 'sys/rekey/init', { secret_shares: 3, secret_threshold: 3 });
   for (const key of a.keys.slice(0, 3))
     a.keys = (await a.must('PUT', 'sys/rekey/update', { key, nonce })).keys_base64 ?? a.keys;
-  const operator = await pair.visit(a);
-  await logIn(operator, a.rootToken);
+  const operator = await pair.visitAsRoot(a);
   await operator.page.getByText('Sites and other findings').click();
   await operator.see('The last rekey is not confirmed by dublin.');
 
   await a.node.stop('SIGKILL');
   await b.resume();
-  await b.must('POST', 'sys/replication/dr/failover', { dr_operation_token: await operationToken(b) });
+  await b.must('POST', 'sys/replication/dr/failover', { dr_operation_token: await b.operationToken() });
   await a.resume();
   await until('frankfurt is fenced', async () => (await a.drStatus()).role === 'fenced');
   const follow = () => a.call('POST', 'sys/replication/dr/follow', { primary_token: b.rootToken });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { startUninitialized } from '../../../tests/acceptance/site.ts';
+import { startUninitialized } from '../../../tools/cluster/builder.ts';
 import { ROOT } from '../../../tools/layers.ts';
 import { PHONE, violationsEverywhere } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';

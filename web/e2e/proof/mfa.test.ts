@@ -1,37 +1,30 @@
 /** Login MFA in a real browser: an administrator sets it up, and users log in with it. */
 import assert from 'node:assert/strict';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { passcodeOf } from '../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
-import { logIn } from '../pair.ts';
+import { logIn, submitPassword } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const { server, browser } = await startDevSuite();
 
-describe('login MFA', () => {
-  let admin: Visitor;
-  let user: Visitor;
-  let annUrl: string;
+await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
+const policy = 'path "identity/mfa/method/totp/generate" { capabilities = ["update"] }';
+await server.call('POST', 'sys/policies/acl/enroll', { policy });
+for (const name of ['ann', 'bob', 'cem'])
+  await server.call('POST', `auth/userpass/users/${name}`, { password: 'p', token_policies: 'enroll' });
+await server.call('POST', 'auth/userpass/login/ann', { password: 'p' });
+const admin = await Visitor.open(browser, server.address, '/');
+const user = await Visitor.open(browser, server.address, '/');
+await logIn(admin, server.rootToken);
 
-  before(async () => {
-    await server.call('POST', 'sys/auth/userpass', { type: 'userpass' });
-    const policy = 'path "identity/mfa/method/totp/generate" { capabilities = ["update"] }';
-    await server.call('POST', 'sys/policies/acl/enroll', { policy });
-    for (const name of ['ann', 'bob', 'cem'])
-      await server.call('POST', `auth/userpass/users/${name}`, { password: 'p', token_policies: 'enroll' });
-    await server.call('POST', 'auth/userpass/login/ann', { password: 'p' });
-    admin = await Visitor.open(browser, server.address, '/');
-    user = await Visitor.open(browser, server.address, '/');
-    await logIn(admin, server.rootToken);
-  });
+describe('login MFA', () => {
+  let annUrl: string;
 
   async function withPassword(name: string): Promise<void> {
     await user.go('/login');
-    await user.page.getByLabel('Method').selectOption({ label: 'Username' });
-    await user.fill('Username', name);
-    await user.fill('Password', 'p');
-    await user.press('Log in');
+    await submitPassword(user, name, 'p');
   }
 
   async function verify(passcode: string): Promise<void> {

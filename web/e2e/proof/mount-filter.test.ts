@@ -1,42 +1,34 @@
 /** The Web UI steps of Vault's Mount Filter guide, then a filter change, an outage and a promotion. */
 
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import type { Locator } from 'playwright';
-import type { Site } from '../../../tests/acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { assertLacks } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { expect } from '../expect.ts';
-import { logIn, unseal } from '../pair.ts';
+import { logIn, submitPassword, unseal } from '../pair.ts';
 import { SitePair } from '../site-pair.ts';
 import type { Visitor } from '../visitor.ts';
 
 const PASSWORD = 'passw0rd';
 const FILTER = 'sys/replication/performance/primary/paths-filter/secondary';
 
-async function statusOf(site: Site) {
-  return (await site.must('GET', 'sys/replication/performance/status', undefined, { token: '' })).data;
-}
+const statusOf = (site: Site) => site.read('sys/replication/performance/status', '');
+
+const pair = disposeWith({ after }, await SitePair.start(['frankfurt', 'virginia']));
+const policy = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
+await pair.a.putPolicy('admin', policy);
+await pair.a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
+await pair.a.must('POST', 'auth/userpass/users/james', { password: PASSWORD, token_policies: 'admin' });
+const eu = await pair.visit(pair.a);
+const us = await pair.visit(pair.b);
+await logIn(eu, pair.a.rootToken);
+await logIn(us, pair.b.rootToken);
 
 describe('the Mount Filter guide in a browser', () => {
-  let pair: SitePair;
-  let eu: Visitor;
-  let us: Visitor;
-
-  before(async () => {
-    pair = await SitePair.start(['frankfurt', 'virginia']);
-    const policy = 'path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }';
-    await pair.a.must('PUT', 'sys/policies/acl/admin', { policy });
-    await pair.a.must('POST', 'sys/auth/userpass', { type: 'userpass' });
-    await pair.a.must('POST', 'auth/userpass/users/james', { password: PASSWORD, token_policies: 'admin' });
-    eu = await pair.visit(pair.a);
-    us = await pair.visit(pair.b);
-    await logIn(eu, pair.a.rootToken);
-    await logIn(us, pair.b.rootToken);
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   async function accessible(visitor: Visitor): Promise<void> {
     assert.deepEqual(await violations(visitor), []);
   }
@@ -61,10 +53,7 @@ describe('the Mount Filter guide in a browser', () => {
 
   async function logInAsJames(visitor: Visitor): Promise<void> {
     await visitor.heading('Log in');
-    await visitor.page.getByLabel('Method').selectOption({ label: 'Username' });
-    await visitor.fill('Username', 'james');
-    await visitor.fill('Password', PASSWORD);
-    await visitor.press('Log in');
+    await submitPassword(visitor, 'james', PASSWORD);
     await visitor.button(/james/).waitFor();
   }
 
@@ -94,7 +83,7 @@ describe('the Mount Filter guide in a browser', () => {
     await accessible(eu);
     await eu.press('Generate token');
     await eu.see('All mounts except EU_GDPR_data/');
-    assert.deepEqual((await pair.a.must('GET', FILTER)).data, { mode: 'deny', paths: ['EU_GDPR_data/'] });
+    assert.deepEqual(await pair.a.read(FILTER), { mode: 'deny', paths: ['EU_GDPR_data/'] });
     const token = await eu.copy('Copy');
     await eu.press('Back');
 
@@ -148,7 +137,7 @@ describe('the Mount Filter guide in a browser', () => {
     await expect(effect).toHaveText(/EU_GDPR_data\/\s+Added/, { useInnerText: true });
     await expect(effect).toHaveText(/US_NON_GDPR_data\/\s+Removed/, { useInnerText: true });
     await eu.see(/^The secondary deletes its copy of a removed mount/);
-    assert.deepEqual((await pair.a.must('GET', FILTER)).data.paths, ['EU_GDPR_data/']);
+    assert.deepEqual((await pair.a.read(FILTER)).paths, ['EU_GDPR_data/']);
     await accessible(eu);
     await eu.confirm('Save filter');
     await eu.see('All mounts except US_NON_GDPR_data/');
@@ -201,7 +190,7 @@ describe('the Mount Filter guide in a browser', () => {
     await us.see('The server put back 1 write.');
     await until(
       'the write is on the former primary again',
-      async () => (await pair.a.call('GET', 'US_NON_GDPR_data/data/late')).status === 200,
+      async () => (await pair.a.statusOf('US_NON_GDPR_data/data/late')) === 200,
     );
   });
 

@@ -9,7 +9,7 @@ import { assertAbsent, assertLacks } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect, withParameter } from '../expect.ts';
-import { logIn } from '../pair.ts';
+import { logIn, openLoggedIn, submitPassword } from '../pair.ts';
 import { settled } from '../pending.ts';
 import { Visitor } from '../visitor.ts';
 
@@ -36,8 +36,7 @@ async function logInByPassword(visitor: Visitor, name: string): Promise<void> {
 async function visitorWith(policy: string, path: string): Promise<Visitor> {
   await server.call('POST', 'shop/sys/policies/acl/visitor', { policy });
   const { auth } = await server.call('POST', 'shop/auth/token/create', { policies: ['visitor'] });
-  const visitor = await Visitor.open(browser, server.address, path);
-  await logIn(visitor, Object(auth).client_token);
+  const visitor = await openLoggedIn(browser, server.address, auth.client_token, { path });
   return visitor;
 }
 
@@ -146,10 +145,7 @@ test("a user logs in to a namespace, and works in its child with the parent's to
   await server.call('POST', 'shop/auth/userpass/users/ann', { password: 'of-ann', token_policies: 'below' });
   const ann = await Visitor.open(browser, server.address, '/secrets/kv/kv/show/app?namespace=shop/pay');
   await ann.fill(/^Namespace/, 'shop');
-  await ann.page.getByLabel('Method').selectOption({ label: 'Username' });
-  await ann.fill('Username', 'ann');
-  await ann.fill('Password', 'of-ann');
-  await ann.press('Log in');
+  await submitPassword(ann, 'ann', 'of-ann');
   await ann.see('key of shop/pay.');
   await ann.see('Keys and values');
   await settled(ann);
@@ -164,9 +160,7 @@ test("a user logs in to a namespace, and works in its child with the parent's to
   await ann.heading('Log in');
   await expect(ann.page).toHaveURL(withParameter('namespace', 'shop'));
 
-  const { auth } = (await server.call('POST', 'shop/auth/userpass/login/ann', { password: 'of-ann' })) as {
-    auth: { client_token: string };
-  };
+  const { auth } = await server.call('POST', 'shop/auth/userpass/login/ann', { password: 'of-ann' });
   await ann.go('/');
   await logIn(ann, auth.client_token);
   await ann.see('Logged in to');
@@ -227,7 +221,7 @@ test('a denied login names the namespace as a possible cause', async () => {
 
 test('a group gets members of ancestors by name or by ID, and keeps those that the token cannot read', async () => {
   const create = async (path: string, name: string): Promise<string> =>
-    Object((await server.call('POST', path, { name }))['data']).id;
+    (await server.call('POST', path, { name })).data.id;
   const [staff, clerks, tills] = [
     await create('identity/group', 'staff'),
     await create('shop/identity/group', 'clerks'),
@@ -256,7 +250,7 @@ test('a group gets members of ancestors by name or by ID, and keeps those that t
   await lead.fill(/^Other group IDs/, tills);
   await lead.press('Save');
   await lead.see('tills in namespace shop');
-  const saved = Object((await server.call('GET', 'shop/pay/identity/group/name/leads'))['data']);
+  const saved = await server.read('shop/pay/identity/group/name/leads');
   assert.deepEqual(saved.member_group_ids.toSorted(), [staff, clerks, tills].toSorted());
   assert.deepEqual(saved.member_entity_ids, [eve]);
   await lead.close();
@@ -295,7 +289,7 @@ test("a provider's login page sends a user of another namespace to its own", asy
     redirect_uris: redirect_uri,
     assignments: 'allow_all',
   });
-  const { client_id } = Object((await server.call('GET', 'shop/identity/oidc/client/wiki'))['data']);
+  const { client_id } = await server.read('shop/identity/oidc/client/wiki');
   const query = new URLSearchParams({
     namespace: 'shop',
     client_id,

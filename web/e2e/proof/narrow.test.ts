@@ -65,7 +65,7 @@ async function arrive(
 ): Promise<void> {
   await writePolicy(name, rules);
   await write(`auth/userpass/users/${name}`, { password: 'narrow', token_policies: name });
-  const auth = Object((await write(`auth/userpass/login/${name}`, { password: 'narrow' }))['auth']);
+  const auth = (await write(`auth/userpass/login/${name}`, { password: 'narrow' })).auth;
   await write(`identity/entity/id/${auth.entity_id}`, { name });
   await prepare?.(auth.entity_id);
   await visitor.go('/');
@@ -76,7 +76,7 @@ async function arriveWithoutDefault(rules: Rules): Promise<void> {
   await writePolicy('bare', rules);
   const { auth } = await write('auth/token/create', { policies: ['bare'], no_default_policy: true });
   await visitor.go('/');
-  await logIn(visitor, Object(auth).client_token);
+  await logIn(visitor, auth.client_token);
 }
 
 /** A page that is still loading may show the expected links before it shows more. */
@@ -157,7 +157,7 @@ test('a search is not finished before the secrets that only a policy names are k
   const { auth } = await write('auth/token/create', { policies: ['mailer'] });
   const slow = await Visitor.open(browser, server.address, '/', { delayMs: 300 });
   t.after(() => slow.close());
-  await logIn(slow, Object(auth).client_token);
+  await logIn(slow, auth.client_token);
   await settled(slow);
   const status = slow.page.locator('main form [role=status]');
   const mounts = Promise.withResolvers<void>();
@@ -216,7 +216,7 @@ test('a secret ID, a password and a token of a role need no right on the role or
   });
   await assertLinks('.task-cards', ['auth/approle/ci', 'auth/token/ci', 'auth/userpass/jo']);
   await visitor.follow('auth/approle/ci');
-  await visitor.see(Object((await server.call('GET', 'auth/approle/role/ci/role-id'))['data']).role_id);
+  await visitor.see((await server.read('auth/approle/role/ci/role-id')).role_id);
   await visitor.press('New secret ID');
   await visitor.press('Generate secret ID');
   await visitor.copy('Copy secret ID');
@@ -278,8 +278,7 @@ test('a link that is opened before the rules have loaded leads to the same form'
   const { auth } = await write('auth/userpass/login/lou', { password: 'narrow' });
   const late = await Visitor.open(browser, server.address);
   t.after(() => late.close());
-  await late.page.getByLabel('Stay logged in').check();
-  await logIn(late, Object(auth).client_token);
+  await logIn(late, auth.client_token, { stay: true });
   await late.page.route(/resultant-acl/, async (route) => {
     await late.page.getByText('Loading your permissions').waitFor({ state: 'attached' });
     await route.continue();
@@ -523,8 +522,8 @@ test("single sign-on with the manual's redirect URI and policy leads to the grou
   const group = await write('identity/group', { name: 'payments', type: 'external', policies: 'payments' });
   await write('identity/group-alias', {
     name: 'payments',
-    canonical_id: Object(group['data']).id,
-    mount_accessor: Object((await server.call('GET', 'sys/auth/oidc'))['data']).accessor,
+    canonical_id: group.data.id,
+    mount_accessor: (await server.read('sys/auth/oidc')).accessor,
   });
   await write('secret/data/payments/gateway', { data: { password: 'x' } });
 

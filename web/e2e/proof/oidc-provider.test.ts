@@ -9,7 +9,7 @@ import { assertNotInMarkup } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect, withParameter } from '../expect.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 const PROVIDER = 'identity/oidc/provider/default';
@@ -21,8 +21,6 @@ describe('the OIDC provider', () => {
   let user: Visitor;
   let callback = '';
   let client: AnyJson;
-
-  const read = async (path: string): Promise<AnyJson> => (await server.call('GET', path))['data'];
 
   before(async () => {
     const port = await listenLocally(application);
@@ -61,8 +59,7 @@ describe('the OIDC provider', () => {
   }
 
   test('an operator creates a scope, an assignment and a client, and changes the provider', async () => {
-    const operator = await Visitor.open(browser, server.address, '/oidc/scopes');
-    await logIn(operator, server.rootToken);
+    const operator = await openLoggedIn(browser, server.address, server.rootToken, { path: '/oidc/scopes' });
     const create = async (kind: string, name: string, fill: () => Promise<unknown>) => {
       await operator.follow(`Create ${kind}`);
       await operator.fill('Name', name);
@@ -85,7 +82,7 @@ describe('the OIDC provider', () => {
       await operator.fill(/^Redirect URIs/, 'http://127.0.0.1/callback');
       await choose('Add an assignment', 'employees');
     });
-    client = await read('identity/oidc/client/wiki');
+    client = await server.read('identity/oidc/client/wiki');
     await operator.see(`${server.address}/v1/${PROVIDER}`);
     await assertNotInMarkup(operator.page, client.client_secret);
     await operator.press('Show Client secret');
@@ -120,7 +117,7 @@ describe('the OIDC provider', () => {
     await authorize({ prompt: 'none', redirect_uri: `${callback}/other` });
     await user.see('redirect_uri is not allowed for the client');
     await server.call('POST', 'identity/oidc/client/script', { redirect_uris: 'javascript:void 0' });
-    const { client_id } = await read('identity/oidc/client/script');
+    const { client_id } = await server.read('identity/oidc/client/script');
     await authorize({ prompt: 'none', client_id, redirect_uri: 'javascript:void 0' });
     await user.see('not the absolute URI of an application');
   });

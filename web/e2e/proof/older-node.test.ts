@@ -1,10 +1,9 @@
 /** During an upgrade, a standby node serves the new Web UI while the active node still runs 0.5.0. */
 import { test } from 'node:test';
-import { startSite } from '../../../tests/acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { openChromium } from '../chromium.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 test('the pages promise nothing that an active node of 0.5.0 does not do', async (t) => {
   const site = await startSite(t, 'frankfurt');
@@ -18,8 +17,7 @@ test('the pages promise nothing that an active node of 0.5.0 does not do', async
   const before = new Date().toISOString();
   await using browser = await openChromium();
   await site.must('POST', 'secret/data/db', { data: { password: 'later' } });
-  const visitor = await Visitor.open(browser, site.node.address, '/');
-  await logIn(visitor, site.rootToken);
+  const visitor = await openLoggedIn(browser, site.node.address, site.rootToken);
   const { page } = visitor;
   const openRestore = async () => {
     await visitor.walk('/backups/restore');

@@ -4,13 +4,10 @@ import { test } from 'node:test';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 const { server, browser } = await startDevSuite();
-const visitor = await Visitor.open(browser, server.address, '/');
-await visitor.page.getByLabel('Stay logged in').check();
-await logIn(visitor, server.rootToken);
+const visitor = await openLoggedIn(browser, server.address, server.rootToken, { stay: true });
 
 async function enable(type: string): Promise<void> {
   await visitor.go('/secrets/enable');
@@ -52,7 +49,7 @@ test('a CA and roles are created, and issue a certificate and a password', async
   await visitor.press('Generate password');
   await visitor.press('Show Password');
   assert.equal(
-    Object((await server.call('POST', 'ssh/verify', { otp: await shown('Password') }))['data']).username,
+    (await server.call('POST', 'ssh/verify', { otp: await shown('Password') })).data.username,
     'bob',
   );
 });
@@ -66,13 +63,13 @@ test('saving a role keeps the settings that were left alone', async () => {
     default_extensions: { a: '' },
   };
   await server.call('POST', 'ssh/roles/strict', role);
-  const before = (await server.call('GET', 'ssh/roles/strict'))['data'];
+  const before = await server.read('ssh/roles/strict');
   await visitor.go('/secrets/ssh/ssh/role/strict/settings');
   await visitor.press('Edit');
   await visitor.fill(/^Default extensions( |$)(?!template)/, '');
   await visitor.press('Save');
   await visitor.see('Saved');
-  assert.deepEqual((await server.call('GET', 'ssh/roles/strict'))['data'], {
+  assert.deepEqual(await server.read('ssh/roles/strict'), {
     ...Object(before),
     default_extensions: {},
   });

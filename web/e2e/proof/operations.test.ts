@@ -1,10 +1,10 @@
 /** The four tasks of an operator, from a standalone cluster, with the proposed values and by keyboard alone. */
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import type { Locator } from 'playwright';
-import type { Site } from '../../../tests/acceptance/site.ts';
+import type { Site } from '../../../tools/cluster/builder.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
 import { settled } from '../pending.ts';
 import { SitePair } from '../site-pair.ts';
 import { runLine } from '../terminal.ts';
@@ -38,20 +38,12 @@ async function copied(button: Locator): Promise<string> {
   return String(await button.page().evaluate('navigator.clipboard.readText()'));
 }
 
+const pair = disposeWith({ after }, await SitePair.start());
+const region = await pair.site('virginia');
+for (const path of ['eu', 'shared']) await pair.a.must('POST', `sys/mounts/${path}`, { type: 'kv' });
+const a = await pair.visitAsRoot(pair.a);
+
 describe('the tasks of an operator', () => {
-  let pair: SitePair;
-  let region: Site;
-  let a: Visitor;
-
-  before(async () => {
-    pair = await SitePair.start();
-    region = await pair.site('virginia');
-    for (const path of ['eu', 'shared']) await pair.a.must('POST', `sys/mounts/${path}`, { type: 'kv' });
-    a = await pair.visit(pair.a);
-    await logIn(a, pair.a.rootToken);
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   const commandOf = (name: string): Promise<string> =>
     copied(a.page.getByRole('region', { name }).getByRole('button', { name: 'Copy CLI command' }));
 
@@ -90,17 +82,12 @@ describe('the tasks of an operator', () => {
     await use(b.button('Start the drill'), 'Enter');
     await b.see(/^Valid$/);
     await b.see('holdfast operator dr drill');
-    const { data } = await pair.b.must('GET', 'sys/replication/dr/drill/status', undefined, { token });
+    const data = await pair.b.read('sys/replication/dr/drill/status', token);
     assert.deepEqual(
       data.drills.map((drill: { passed: boolean }) => drill.passed),
       [true],
     );
-    const promotion = await pair.b.call(
-      'POST',
-      'sys/replication/dr/secondary/promote',
-      { dr_operation_token: token },
-      { token: '' },
-    );
+    const promotion = await pair.b.tryOperation('sys/replication/dr/secondary/promote', token);
     assert.match(promotion.text, /permission denied|invalid/);
     await b.close();
   });
@@ -124,7 +111,7 @@ describe('the tasks of an operator', () => {
     await a.see('Choose the mounts that may leave this region.');
     await use(a.page.getByRole('checkbox', { name: 'eu/' }), 'Space');
     await activate(region);
-    const { data } = await pair.a.must('GET', 'sys/replication/performance/primary/paths-filter/region');
+    const data = await pair.a.read('sys/replication/performance/primary/paths-filter/region');
     assert.deepEqual(data, { mode: 'allow', paths: ['shared/'] });
     await use(a.page.getByText('Add another secondary from a script'), 'Enter');
     const script = await commandOf('Generate a token for region-2');

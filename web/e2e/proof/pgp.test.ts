@@ -1,17 +1,17 @@
 /** OpenPGP: keys of the cluster, its root token and the operation token come out for one person each. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
-import { activate, activationToken } from '../../../tests/acceptance/site.ts';
+import { activate } from '../../../tools/cluster/builder.ts';
 import { Cluster } from '../../../tools/cluster/cluster.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { violations } from '../accessibility.ts';
 import { expect, withPath } from '../expect.ts';
 import { logIn } from '../pair.ts';
 import { SitePair } from '../site-pair.ts';
-import type { Visitor } from '../visitor.ts';
 
 type Holder = { readonly publicKey: string; readonly privateKey: string };
 
@@ -28,27 +28,16 @@ async function opened(text: string, { privateKey }: Holder): Promise<string> {
   return String(data);
 }
 
+const pair = disposeWith({ after }, await SitePair.uninitialized());
+const holders: readonly [Holder, Holder] = [await holder('Ann'), await holder('Bob')];
+const root: Holder = await holder('Root');
+const a = await pair.visit(pair.a);
+
 describe('OpenPGP', () => {
-  let pair: SitePair;
-  let folder: string;
-  let a: Visitor;
-  let holders: readonly [Holder, Holder];
-  let root: Holder;
+  const folder = scratchFolder({ after }, 'holdfast-pgp-');
   /** Hex, as Vault writes keys that were encrypted. */
   let keys: readonly string[] = [];
   let rootToken = '';
-
-  before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'holdfast-pgp-'));
-    pair = await SitePair.uninitialized();
-    holders = [await holder('Ann'), await holder('Bob')];
-    root = await holder('Root');
-    a = await pair.visit(pair.a);
-  });
-  after(async () => {
-    await pair?.[Symbol.asyncDispose]();
-    rmSync(folder, { recursive: true, force: true });
-  });
 
   test('initialise: one key pasted, one from a file, one for the root token', async () => {
     await a.heading('Initialize this cluster');
@@ -132,7 +121,7 @@ describe('OpenPGP', () => {
 
   test('an operation token for a PGP key: nobody but its owner reads it, and it promotes', async () => {
     pair.a.rootToken = rootToken;
-    const activation = await activationToken(pair.a, 'dublin');
+    const activation = await pair.a.activationToken('dublin');
     await new Cluster('dublin', [pair.b]).initialize({ shares: 1, threshold: 1 });
     const b = await pair.visit(pair.b);
     await b.heading('Log in');

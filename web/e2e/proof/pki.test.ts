@@ -5,14 +5,12 @@ import { test } from 'node:test';
 import { violations } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
 import { DevServer } from '../dev-server.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 test('an operator creates a root, an intermediate and a role, then issues, revokes and tidies', async () => {
   await using server = await DevServer.start();
   await using browser = await openChromium();
-  const visitor = await Visitor.open(browser, server.address, '/');
-  await logIn(visitor, server.rootToken);
+  const visitor = await openLoggedIn(browser, server.address, server.rootToken);
   const order = async (title: string, fields: Readonly<Record<string, string>> = {}) => {
     await visitor.follow(title);
     await visitor.heading(title);

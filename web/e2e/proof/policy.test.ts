@@ -1,14 +1,13 @@
 /** A policy is read, edited and asked what it allows, by keyboard and under the content security policy. */
 import assert from 'node:assert/strict';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
 import { HOSTILE } from '../hostile-texts.ts';
 import { intact } from '../intact.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 const TEAM = `# The team's secrets
 path "secret/data/team/*" { capabilities = ["read", "update"] }
@@ -18,17 +17,14 @@ const DENIAL = 'path "secret/data/team/+/root" { capabilities = ["deny"] }';
 
 const { server, browser } = await startDevSuite();
 
+await server.call('PUT', 'sys/policies/acl/team', { policy: TEAM });
+const visitor = await openLoggedIn(browser, server.address, server.rootToken, {
+  path: '/policies/show/team',
+});
+
 describe('the policy editor', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    await server.call('PUT', 'sys/policies/acl/team', { policy: TEAM });
-    visitor = await Visitor.open(browser, server.address, '/policies/show/team');
-    await logIn(visitor, server.rootToken);
-  });
-
   const editor = () => visitor.page.getByRole('textbox', { name: 'Policy', exact: true });
-  const stored = async () => Object((await server.call('GET', 'sys/policies/acl/team'))['data']).policy;
+  const stored = async () => (await server.read('sys/policies/acl/team')).policy;
   async function check(path: string, capabilities: readonly string[]): Promise<void> {
     await visitor.fill('On this path', path);
     await visitor.page.keyboard.press('Enter');

@@ -4,14 +4,12 @@ import { test } from 'node:test';
 import { violations } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
 import { DevServer } from '../dev-server.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 test('quotas are created, changed and deleted', async () => {
   await using server = await DevServer.start();
   await using browser = await openChromium();
-  const visitor = await Visitor.open(browser, server.address, '/');
-  await logIn(visitor, server.rootToken);
+  const visitor = await openLoggedIn(browser, server.address, server.rootToken);
   await visitor.follow('Quotas');
   await visitor.follow('Create quota');
   await visitor.fill('Name', 'reads');
@@ -22,7 +20,7 @@ test('quotas are created, changed and deleted', async () => {
   await visitor.fill(/^Path/, 'secret');
   await visitor.press('Save');
   await visitor.see('Saved.');
-  const { rate, path } = Object((await server.call('GET', 'sys/quotas/rate-limit/reads'))['data']);
+  const { rate, path } = await server.read('sys/quotas/rate-limit/reads');
   assert.deepEqual([rate, path], [900.5, 'secret/']);
 
   await server.call('POST', 'auth/token/create', { policies: ['default'] });

@@ -2,19 +2,19 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { initialize, unseal } from '../../../tests/acceptance/nodes/cluster.ts';
-import { hasVoters, startRaftNodes } from '../../../tests/acceptance/nodes/raft-cluster.ts';
+import { hasVoters, unseal } from '../../../tests/acceptance/nodes/handover.ts';
+import { initialize, startRaftNodes } from '../../../tools/cluster/builder.ts';
 import { violationsEverywhere } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { Visitor } from '../visitor.ts';
 
 test('nodes join, the page shows what can fail, and a dead node is removed', async (t) => {
   const raft = await startRaftNodes(t, 'r', 3, { retryJoin: false });
-  const [first, ...others] = raft.sites;
+  const [first, ...others] = raft.servers;
   assert.ok(first !== undefined);
   await initialize([first]);
-  await raft.active();
+  await raft.serving();
   await first.must('POST', 'sys/storage/raft/autopilot/configuration', { last_contact_threshold: '3s' });
   await using browser = await openChromium();
 
@@ -22,10 +22,7 @@ test('nodes join, the page shows what can fail, and a dead node is removed', asy
     const joining = await Visitor.open(browser, site.node.address);
     await joining.follow('join the existing cluster');
     await joining.fill('Leader API address', first.node.address);
-    await joining.fill(
-      /^Leader CA certificate/,
-      readFileSync(first.node.clientEnv()['VAULT_CACERT'] ?? '', 'utf8'),
-    );
+    await joining.fill(/^Leader CA certificate/, readFileSync(first.node.tls.caFile, 'utf8'));
     await joining.press('Join');
     await joining.heading(/unseal/i);
     await joining.close();
@@ -34,8 +31,7 @@ test('nodes join, the page shows what can fail, and a dead node is removed', asy
   }
   await hasVoters(raft, 3);
 
-  const visitor = await Visitor.open(browser, first.node.address);
-  await logIn(visitor, first.rootToken);
+  const visitor = await openLoggedIn(browser, first.node.address, first.rootToken);
   await visitor.follow('Raft storage');
   await visitor.see('Any one voter can fail');
   await others[1]?.node.stop('SIGKILL');

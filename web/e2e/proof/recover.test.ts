@@ -1,16 +1,15 @@
 /** The recovery of single items in a real browser. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { startSite } from '../../../tests/acceptance/site.ts';
+import { startSite } from '../../../tools/cluster/builder.ts';
 import { violations } from '../accessibility.ts';
 import { openChromium } from '../chromium.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 test('an operator recovers a disabled mount and a secret, and a tenant its own secret', async (t) => {
   const site = await startSite(t, 'frankfurt');
   const put = (path: string, password: string) => site.must('POST', path, { data: { password } });
-  const get = async (path: string) => (await site.must('GET', path)).data.data.password;
+  const get = async (path: string) => (await site.read(path)).data.password;
   await site.must('POST', 'sys/namespaces/team', {});
   for (const mount of ['sys/mounts/secret', 'sys/mounts/payments', 'team/sys/mounts/kv'])
     await site.must('POST', mount, { type: 'kv-v2' });
@@ -30,13 +29,12 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   await site.must('DELETE', 'team/kv/metadata/db');
   await put('secret/data/db', 'later');
 
-  const visitor = await Visitor.open(browser, site.node.address, '/secrets');
-  await logIn(visitor, site.rootToken);
+  const visitor = await openLoggedIn(browser, site.node.address, site.rootToken, { path: '/secrets' });
   await visitor.follow('Recover');
   await visitor.press('Load the time before payments/ was deleted');
   await visitor.see('Will be created');
   assert.deepEqual(await violations(visitor), []);
-  assert.equal((await site.call('GET', 'payments/data/db')).status, 404);
+  assert.equal(await site.statusOf('payments/data/db'), 404);
   await visitor.press('Recover');
   await visitor.confirm('Recover');
   await visitor.see('Recovered payments/');
@@ -84,15 +82,15 @@ test('an operator recovers a disabled mount and a secret, and a tenant its own s
   await visitor.press('Recover');
   await visitor.confirm('Recover');
   await visitor.see('Recovered auth/userpass/');
-  const ttlOf = async (name: string) =>
-    (await site.must('GET', `auth/userpass/users/${name}`)).data.token_ttl;
+  const ttlOf = async (name: string) => (await site.read(`auth/userpass/users/${name}`)).token_ttl;
   assert.deepEqual([await ttlOf('deleted'), await ttlOf('changed')], [60, 120]);
 
   const policy = 'path "*" { capabilities = ["read", "update", "recover"] }';
   await site.must('POST', 'team/sys/policies/acl/admin', { policy });
   const { auth } = await site.must('POST', 'team/auth/token/create', { policies: ['admin'] });
-  const tenant = await Visitor.open(browser, site.node.address, '/secrets/recover?namespace=team');
-  await logIn(tenant, auth.client_token);
+  const tenant = await openLoggedIn(browser, site.node.address, auth.client_token, {
+    path: '/secrets/recover?namespace=team',
+  });
   await tenant.fill('Snapshot ID', new URL(visitor.page.url()).searchParams.get('snapshot') ?? '');
   await tenant.press('Use this snapshot');
   await tenant.press('Select kv/data/db');

@@ -1,9 +1,9 @@
 /** What the replication pages do beyond the guide's five steps: tokens, repairs, ceremonies, commands for a terminal. */
 
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
-import { cancelOperationToken, operationToken, type Site } from '../../../tests/acceptance/site.ts';
+import { after, describe, test } from 'node:test';
 import { until } from '../../../tools/cluster/node.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { assertAbsent, assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
 import { expect, withPath } from '../expect.ts';
@@ -11,7 +11,6 @@ import { seeIncident, unfold } from '../incident.ts';
 import { givePrepared, logIn } from '../pair.ts';
 import { SitePair } from '../site-pair.ts';
 import { runLine } from '../terminal.ts';
-import type { Visitor } from '../visitor.ts';
 
 const STATUS = '**/v1/sys/replication/status';
 
@@ -22,25 +21,16 @@ const COMMANDS = {
   'Check the index': 'merkle-check',
 } as const;
 
-describe('replication', () => {
-  let pair: SitePair;
-  let lisbon: Site;
-  /** At the primary, logged in. */
-  let a: Visitor;
-  /** At the secondary, logged in until it is one. */
-  let b: Visitor;
+const pair = disposeWith({ after }, await SitePair.start());
+const lisbon = await pair.site('lisbon');
+await pair.a.must('POST', 'sys/replication/dr/primary/enable', {});
+const a = await pair.visit(pair.a);
+await logIn(a, pair.a.rootToken, { stay: true });
+const b = await pair.visitAsRoot(pair.b);
 
-  before(async () => {
-    pair = await SitePair.start();
-    lisbon = await pair.site('lisbon');
-    await pair.a.must('POST', 'sys/replication/dr/primary/enable', {});
-    a = await pair.visit(pair.a);
-    await a.page.getByLabel('Stay logged in').check();
-    await logIn(a, pair.a.rootToken);
-    b = await pair.visit(pair.b);
-    await logIn(b, pair.b.rootToken);
-  });
-  after(() => pair[Symbol.asyncDispose]());
+describe('replication', () => {
+  /** At the primary, logged in. */
+  /** At the secondary, logged in until it is one. */
 
   async function addSecondary(id: string, ttl?: string): Promise<void> {
     await a.go('/replication/dr/secondaries/add');
@@ -60,8 +50,7 @@ describe('replication', () => {
     await addSecondary('late', '1s');
     await a.see('It has expired. Generate another one.');
     const token = await a.copy('Copy');
-    const visitor = await pair.visit(lisbon, '/replication/enable?mode=secondary');
-    await logIn(visitor, lisbon.rootToken);
+    const visitor = await pair.visitAsRoot(lisbon, '/replication/enable?mode=secondary');
     await visitor.fill(/^Secondary activation token/, token);
     await visitor.fill(/^CA file/, pair.a.node.tls.caFile);
     await visitor.see("According to this browser's clock, the activation token has expired.");
@@ -133,7 +122,7 @@ describe('replication', () => {
     await addSecondary('dublin');
     const activation = await a.copy('Copy');
     await b.follow('Update Primary');
-    await b.fill('DR Operation Token', await operationToken(pair.b));
+    await b.fill('DR Operation Token', await pair.b.operationToken());
     await b.fill(/^Secondary activation token/, activation);
     await b.fill(/^CA file/, pair.a.node.tls.caFile);
     await b.press('Update');
@@ -188,7 +177,7 @@ describe('replication', () => {
   });
 
   test('restart, reindex and check on the secondary, with an operation token that is deleted afterwards', async () => {
-    const token = await operationToken(pair.b);
+    const token = await pair.b.operationToken();
     await b.follow('Manage');
     await b.see('Role of this cluster');
     await expect(b.page.locator('main')).toContainText('A DR operation token is required', {
@@ -220,12 +209,7 @@ describe('replication', () => {
     await b.confirm('Delete');
     await b.dialog.waitFor({ state: 'detached' });
     await assertEmpty(b.page.getByLabel('DR Operation Token', { exact: true }));
-    const refused = await pair.b.call(
-      'POST',
-      'sys/replication/dr/secondary/recover',
-      { dr_operation_token: token },
-      { token: '' },
-    );
+    const refused = await pair.b.tryOperation('sys/replication/dr/secondary/recover', token);
     assert.ok(refused.status >= 400, 'the token is gone');
   });
 
@@ -303,17 +287,12 @@ describe('replication', () => {
     await first.see('Use it to promote');
     const token = await first.copy('Copy');
     for (const command of commands) assert.equal((await runLine(command, pair.b, '')).trim(), token);
-    const looked = await pair.b.call(
-      'POST',
-      'sys/replication/dr/secondary/recover',
-      { dr_operation_token: token },
-      { token: '' },
-    );
+    const looked = await pair.b.tryOperation('sys/replication/dr/secondary/recover', token);
     assert.ok(looked.status < 300, looked.text);
     await second.press('Generate OTP');
     await second.press('Generate Operation Token');
     await third.see('The token below is from an earlier attempt.');
-    await cancelOperationToken(pair.b);
+    await pair.b.cancelOperationToken();
     for (const holder of holders) await holder.close();
   });
 
@@ -369,7 +348,7 @@ describe('replication', () => {
     assert.deepEqual(await violations(visitor), []);
 
     await visitor.follow('Promote');
-    const token = await operationToken(pair.b);
+    const token = await pair.b.operationToken();
     await visitor.fill('DR Operation Token', token);
     await visitor.see('data is being synchronized; force is needed');
 
@@ -395,8 +374,7 @@ describe('replication', () => {
   });
 
   test('an operator who has just enabled replication is not offered to enable it', async () => {
-    const visitor = await pair.visit(lisbon, '/replication/enable?mode=secondary');
-    await logIn(visitor, lisbon.rootToken);
+    const visitor = await pair.visitAsRoot(lisbon, '/replication/enable?mode=secondary');
     // Accepted, and not begun: for this long the cluster still says that it is in no set.
     await visitor.page.route('**/v1/sys/replication/dr/secondary/enable', (route) =>
       route.fulfill({ json: { request_id: 'x', data: null, warnings: ['It may take a while.'] } }),
@@ -414,8 +392,7 @@ describe('replication', () => {
   });
 
   test('a cluster that is becoming a secondary shows its progress, and can cancel', async () => {
-    const visitor = await pair.visit(lisbon, '/replication/dr');
-    await logIn(visitor, lisbon.rootToken);
+    const visitor = await pair.visitAsRoot(lisbon, '/replication/dr');
     await visitor.page.route(STATUS, async (route) => {
       const answer = await route.fetch();
       const body = await answer.json();

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';
-import { type Cleanup, follow, put, type Site, startSite } from '../../../tests/acceptance/site.ts';
 import { Random } from '../../../tests/chaos/random.ts';
 import { Relay } from '../../../tests/chaos/relay.ts';
+import { type Cleanup, follow, type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { assertAbsent } from '../absence.ts';
@@ -17,8 +17,7 @@ import { Visitor } from '../visitor.ts';
 
 /** The other site reaches it only through the relays. */
 async function startRelayed(t: Cleanup, name: string): Promise<{ site: Site; api: Relay; link: Relay }> {
-  const [api, link] = [await Relay.open(new Random(1)), await Relay.open(new Random(2))];
-  for (const relay of [api, link]) t.after(() => relay.close());
+  const [api, link] = [await Relay.of(t), await Relay.of(t, new Random(2))];
   const site = await startSite(t, name, { advertisedApi: api.address, advertisedCluster: link.address });
   api.forwardTo(site.node.apiPort);
   link.forwardTo(site.node.clusterPort);
@@ -30,13 +29,13 @@ test('on-call fails over, stops the former primary and rejoins it, and no page a
   const [a, b] = [frankfurt.site, dublin.site];
   const relays = [frankfurt.api, frankfurt.link, dublin.api, dublin.link];
   await using browser = await openChromium();
-  await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-  await a.must('PUT', `sys/policies/acl/${ON_CALL}`, { policy: ON_CALL_POLICY });
+  await a.mountSecrets();
+  await a.putPolicy(ON_CALL, ON_CALL_POLICY);
   const { auth } = await a.must('POST', 'auth/token/create-orphan', { type: 'batch', policies: [ON_CALL] });
   await follow(a, b, 'dublin');
   await until(
     'frankfurt knows dublin',
-    async () => (await a.must('GET', 'sys/replication/dr/serving')).data.clusters.length === 2,
+    async () => (await a.read('sys/replication/dr/serving')).clusters.length === 2,
   );
   const atA = await Visitor.open(browser, a.node.address, '/dr/demote');
   await atA.see('No other cluster is known to serve.');
@@ -63,7 +62,7 @@ test('on-call fails over, stops the former primary and rejoins it, and no page a
   await atB.see('dublin took over from frankfurt');
   await atB.follow('Overview');
   await atB.heading('Overview');
-  assert.equal((await put(a, 'only/here', 1)).status, 200);
+  assert.equal((await a.put('only/here', 1)).status, 200);
 
   await seeIncident(atA, 'Critical', 'split brain', 'Stop this former primary');
   assert.deepEqual(await violations(atA), []);
@@ -74,7 +73,7 @@ test('on-call fails over, stops the former primary and rejoins it, and no page a
   await atA.confirm('Stop frankfurt', 'frankfurt');
   assert.deepEqual((await sent).postDataJSON(), { cluster: 'frankfurt' });
   await atA.heading('Rejoin dublin');
-  assert.notEqual((await put(a, 'refused', 1)).status, 200);
+  assert.notEqual((await a.put('refused', 1)).status, 200);
   await atA.follow('Details');
   await seeIncident(atA, 'Warning', 'frankfurt', 'Rejoin');
 

@@ -1,10 +1,12 @@
 /** Views and drops the old primary's stranded writes in the browser, and enrolls a secondary by its public key. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { after, before, describe, test } from 'node:test';
-import { operationToken, promote, put, rejoin } from '../../../tests/acceptance/site.ts';
+import { after, describe, test } from 'node:test';
+import { jsonLines } from '../../../tools/cluster/api.ts';
+import { rejoin } from '../../../tools/cluster/builder.ts';
 import { until } from '../../../tools/cluster/node.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
+import { disposeWith } from '../../../tools/cluster/workspace.ts';
 import { assertAbsent } from '../absence.ts';
 import { violations } from '../accessibility.ts';
 import { expect } from '../expect.ts';
@@ -15,38 +17,30 @@ import { runLine } from '../terminal.ts';
 /** Written on one side only. */
 const VALUE = 'written-here-only';
 
+const pair = disposeWith({ after }, await SitePair.start());
+const { a, b } = pair;
+await a.mountSecrets();
+await pair.follow();
+await a.put('on/both', 1);
+await settled(a, b);
+await b.node.stop('SIGKILL');
+await a.put('only/here', VALUE);
+const number = '{"data":{"id":12345678901234567890}}';
+await a.must('POST', 'secret/data/only/number', number);
+await a.must('DELETE', 'secret/metadata/on/both');
+await a.node.stop('SIGKILL');
+await b.resume();
+await b.promote();
+await a.resume();
+await until('the old primary is fenced', async () => (await a.drStatus()).role === 'fenced');
+await rejoin(a, b, 'again');
+const token: string = await a.operationToken();
+const listed = await a.must('GET', 'sys/replication/dr/secondary/stranded', undefined, { token });
+const set: string = listed.data.sets[0].id;
+
 describe('stranded writes', () => {
-  let pair: SitePair;
-  let token: string;
-  let set: string;
-
-  before(async () => {
-    pair = await SitePair.start();
-    const { a, b } = pair;
-    await a.must('POST', 'sys/mounts/secret', { type: 'kv', options: { version: '2' } });
-    await pair.follow();
-    await put(a, 'on/both', 1);
-    await settled(a, b);
-    await b.node.stop('SIGKILL');
-    await put(a, 'only/here', VALUE);
-    const number = '{"data":{"id":12345678901234567890}}';
-    await a.must('POST', 'secret/data/only/number', number);
-    await a.must('DELETE', 'secret/metadata/on/both');
-    await a.node.stop('SIGKILL');
-    await b.resume();
-    await promote(b);
-    await a.resume();
-    await until('the old primary is fenced', async () => (await a.drStatus()).role === 'fenced');
-    await rejoin(a, b, 'again');
-    token = await operationToken(a);
-    const listed = await a.must('GET', 'sys/replication/dr/secondary/stranded', undefined, { token });
-    set = listed.data.sets[0].id;
-  });
-  after(() => pair[Symbol.asyncDispose]());
-
   test('a primary lists the writes that its secondary keeps, below the next step', async () => {
-    const b = await pair.visit(pair.b);
-    await logIn(b, pair.b.rootToken);
+    const b = await pair.visitAsRoot(pair.b);
     await b.follow('Replication');
     await b.follow('Details');
     await b.see('stranded WAL entries are kept there');
@@ -84,12 +78,7 @@ describe('stranded writes', () => {
     assert.ok(exported.includes(VALUE));
     assert.ok(exported.includes('12345678901234567890'), 'a long number is what it was');
     const printed = await runLine(`holdfast operator dr stranded export -dr-token=${token} ${set}`, pair.a);
-    const records = (text: string): unknown[] =>
-      text
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line));
-    assert.deepEqual(records(exported), records(printed), 'what the command line writes');
+    assert.deepEqual(jsonLines(exported), jsonLines(printed), 'what the command line writes');
     const said = a.page.getByRole('status').filter({ hasText: /^The file contains \d+ entries\.$/ });
     await expect(said).toBeVisible();
     await expect(said, 'it is a box with a margin inside').not.toHaveCSS('padding-left', '0px');
@@ -144,19 +133,18 @@ describe('stranded writes', () => {
     const { a, b } = pair;
     await settled(b, a);
     await a.node.stop('SIGKILL');
-    await put(b, 'only/there', VALUE);
+    await b.put('only/there', VALUE);
     await b.node.stop('SIGKILL');
     await a.resume();
-    await promote(a);
+    await a.promote();
     await b.resume();
     await until('it is fenced', async () => (await b.drStatus()).role === 'fenced');
     await rejoin(b, a, 'and-again');
-    const body = { dr_operation_token: await operationToken(b) };
+    const body = { dr_operation_token: await b.operationToken() };
     await b.must('POST', 'sys/replication/dr/secondary/disable', body, { token: '' });
     await until('it is alone', async () => (await b.drStatus()).mode === 'disabled');
 
-    const visitor = await pair.visit(b);
-    await logIn(visitor, b.rootToken);
+    const visitor = await pair.visitAsRoot(b);
     await visitor.follow('Replication');
     await visitor.see('This cluster still has stranded writes from an earlier replication set');
     assert.deepEqual(await violations(visitor), []);
@@ -185,10 +173,10 @@ describe('stranded writes', () => {
     assert.ok(readFileSync(await (await download).path(), 'utf8').includes(VALUE));
     assert.deepEqual(await violations(visitor), []);
 
-    await b.must('PUT', 'sys/policies/acl/looker', {
-      policy:
-        'path "sys/replication/dr/stranded*" { capabilities = ["read", "sudo"] }\npath "sys/replication/dr/stranded/+/records" { capabilities = ["deny"] }',
-    });
+    await b.putPolicy(
+      'looker',
+      'path "sys/replication/dr/stranded*" { capabilities = ["read", "sudo"] }\npath "sys/replication/dr/stranded/+/records" { capabilities = ["deny"] }',
+    );
     const made = await b.must('POST', 'auth/token/create', { policies: ['looker'] });
     const looker = await pair.visit(b, `/replication/dr/stranded?set=${id}`);
     await logIn(looker, made.auth.client_token);

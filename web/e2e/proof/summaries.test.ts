@@ -1,35 +1,28 @@
 /** A role opens as a summary, is edited by keyboard, and its policies are chosen from those that exist. */
 import assert from 'node:assert/strict';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import type { Locator } from 'playwright';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
+import { openLoggedIn } from '../pair.ts';
 import { settled } from '../pending.ts';
-import { Visitor } from '../visitor.ts';
 
 const ROLE = 'auth/approle/role/shop';
 const PLACE = '/auth/mount/approle/role/edit/shop';
 
 const { server, browser } = await startDevSuite();
 
+const policy = `path "${ROLE}" { capabilities = ["read", "update"] }`;
+await server.call('PUT', 'sys/policies/acl/shop', { policy });
+await server.call('POST', 'sys/auth/approle', { type: 'approle' });
+await server.call('POST', ROLE, { token_ttl: '90m', token_policies: 'gone' });
+const visitor = await openLoggedIn(browser, server.address, server.rootToken);
+
 describe('summaries and pickers', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    const policy = `path "${ROLE}" { capabilities = ["read", "update"] }`;
-    await server.call('PUT', 'sys/policies/acl/shop', { policy });
-    await server.call('POST', 'sys/auth/approle', { type: 'approle' });
-    await server.call('POST', ROLE, { token_ttl: '90m', token_policies: 'gone' });
-    visitor = await Visitor.open(browser, server.address, '/');
-    await logIn(visitor, server.rootToken);
-  });
-
   const settings = (): Locator => visitor.page.getByRole('region', { name: 'Settings' });
   const policies = (at = visitor): Locator => at.page.getByLabel(/^Policies/);
-  const stored = async (): Promise<unknown> =>
-    Object((await server.call('GET', ROLE))['data']).token_policies;
+  const stored = async (): Promise<unknown> => (await server.read(ROLE)).token_policies;
 
   test('a role opens as values, with defaults folded and a missing policy marked', async () => {
     await visitor.walk(PLACE);
@@ -70,8 +63,7 @@ describe('summaries and pickers', () => {
 
   test('a token that cannot list policies types their names, and is not warned', async () => {
     const made = await server.call('POST', 'auth/token/create', { policies: ['shop'] });
-    const other = await Visitor.open(browser, server.address, '/');
-    await logIn(other, String(Object(made['auth']).client_token));
+    const other = await openLoggedIn(browser, server.address, String(made.auth.client_token));
     const refused = other.page.waitForResponse(/sys\/policies\/acl/);
     await other.walk(`${PLACE}?edit=settings`);
     assert.equal((await refused).status(), 403);

@@ -24,8 +24,7 @@ test('the tasks for applications', async (t) => {
   await using browser = await openChromium();
   const visitor = await Visitor.open(browser, server.address, '/');
   const { page } = visitor;
-  await page.getByLabel('Stay logged in').check();
-  await logIn(visitor, server.rootToken);
+  await logIn(visitor, server.rootToken, { stay: true });
   page.on('dialog', (dialog) => void dialog.accept());
 
   const tabTo = async (target: Locator) => {
@@ -57,8 +56,7 @@ test('the tasks for applications', async (t) => {
   /** A token with only the policy that the page shows. */
   const applicationToken = async () => {
     await server.call('PUT', 'sys/policies/acl/shown', { policy: await visitor.copy('Copy policy') });
-    return Object((await server.call('POST', 'auth/token/create', { policies: ['shown'] }))['auth'])
-      .client_token;
+    return (await server.call('POST', 'auth/token/create', { policies: ['shown'] })).auth.client_token;
   };
   const status = async (token: string, method: string, path: string) => {
     const body = method === 'POST' ? '{"data":{"a":"b"}}' : null;
@@ -124,10 +122,7 @@ test('the tasks for applications', async (t) => {
       await type({ Access: 'Read a' });
       await enter(visitor.button('Create login'));
       await visitor.see('Nothing was changed.');
-      assert.equal(
-        Object((await server.call('GET', 'pay/sys/policies/acl/my-app'))['data']).policy,
-        '# theirs',
-      );
+      assert.equal((await server.read('pay/sys/policies/acl/my-app')).policy, '# theirs');
       await tabTo(page.getByLabel('Replace what exists'));
       await page.keyboard.press('Space');
       await enter(visitor.button('Create login'));
@@ -213,7 +208,7 @@ test('the tasks for applications', async (t) => {
     await visitor.press('Issue certificate');
     assert.equal(new X509Certificate(await visitor.copy('Copy certificate')).subject, 'CN=www.example.com');
     const { data } = await server.call('GET', 'plain/cert/ca');
-    const root = new X509Certificate(Object(data).certificate);
+    const root = new X509Certificate(data.certificate);
     assert.equal(Math.round((Date.parse(root.validTo) - Date.parse(root.validFrom)) / 86_400_000), 3650);
   });
   assert.deepEqual(visitor.complaints, []);

@@ -1,22 +1,16 @@
 /** Token roles in a real browser, and what a page does when it is arrived at. */
 import assert from 'node:assert/strict';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { violations } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 const { server, browser } = await startDevSuite();
 
+const visitor = await openLoggedIn(browser, server.address, server.rootToken);
+
 describe('token roles', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    visitor = await Visitor.open(browser, server.address, '/');
-    await logIn(visitor, server.rootToken);
-  });
-
   async function role(name: string): Promise<Readonly<Record<string, unknown>>> {
     const { data } = await server.call('GET', `auth/token/roles/${encodeURIComponent(name)}`);
     assert.ok(typeof data === 'object' && data !== null);

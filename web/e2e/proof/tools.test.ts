@@ -57,7 +57,7 @@ test('an operator wraps and unwraps, uses the cubbyhole and the console, rotates
   await assertAbsent(page.getByText('ann', { exact: true }));
   await enter('Command', 'write cubbyhole/other a="b c"');
   await visitor.see('Success! Data written to: cubbyhole/other');
-  assert.deepEqual((await server.call('GET', 'cubbyhole/other'))['data'], { a: 'b c' });
+  assert.deepEqual(await server.read('cubbyhole/other'), { a: 'b c' });
   await page.keyboard.press('ArrowUp');
   await page.keyboard.press('ArrowUp');
   await expect(page.getByLabel('Command', { exact: true })).toHaveValue('kv get secret/app');

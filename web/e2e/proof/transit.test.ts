@@ -1,25 +1,18 @@
 /** Keys of a transit engine in a real browser: created, used, rotated and deleted. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { assertEmpty } from '../absence.ts';
 import { violations, violationsEverywhere } from '../accessibility.ts';
 import { startDevSuite } from '../dev-server.ts';
 import { expect } from '../expect.ts';
-import { logIn } from '../pair.ts';
-import { Visitor } from '../visitor.ts';
+import { openLoggedIn } from '../pair.ts';
 
 const { server, browser } = await startDevSuite();
 
+const visitor = await openLoggedIn(browser, server.address, server.rootToken, { stay: true });
+
 describe('transit', () => {
-  let visitor: Visitor;
-
-  before(async () => {
-    visitor = await Visitor.open(browser, server.address, '/');
-    await visitor.page.getByLabel('Stay logged in').check();
-    await logIn(visitor, server.rootToken);
-  });
-
   /** Reveals the result with that label, and returns its text once it matches `expected`. */
   async function result(name: string, expected: string | RegExp): Promise<string> {
     const shown = visitor.page.locator('.secret-value').filter({ hasText: name });
@@ -51,7 +44,7 @@ describe('transit', () => {
     const ciphertext = await result('Ciphertext', /^vault:v1:/);
     await assertEmpty(visitor.page.getByLabel('Plaintext', { exact: true }));
     const { data } = await server.call('POST', 'transit/decrypt/orders', { ciphertext });
-    assert.equal(Buffer.from(Object(data).plaintext, 'base64').toString(), 'zwölf Äpfel\n');
+    assert.equal(Buffer.from(data.plaintext, 'base64').toString(), 'zwölf Äpfel\n');
 
     await visitor.follow('orders');
     await visitor.press('Rotate');
@@ -97,7 +90,7 @@ describe('transit', () => {
     await visitor.press('Generate an HMAC');
     const { data } = await server.call('POST', 'transit/hmac/receipts', { input: btoa('one\r\ncoffee') });
     // The CR is part of the data.
-    await result('HMAC', Object(data).hmac);
+    await result('HMAC', data.hmac);
   });
 
   test('random bytes and hashes need no key', async () => {

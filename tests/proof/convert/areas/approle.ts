@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import type { Area } from '../area.ts';
 import { authMount, dropped, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
 
@@ -22,7 +22,7 @@ const approle: Area = async (source, context) => {
   await write('role/plain', {});
   await write('role/again', { role_id: 'again' });
   async function pair(role: string, body = {}, path = 'secret-id') {
-    const { role_id } = (await source.must('GET', at(`role/${role}/role-id`))).data;
+    const { role_id } = await source.read(at(`role/${role}/role-id`));
     return {
       role_id,
       secret_id: (await source.must('POST', at(`role/${role}/${path}`), body)).data.secret_id,

@@ -110,7 +110,7 @@ const database: Area = async (source, { name, t, exported }) => {
       if (exported)
         await until(
           'the root password works',
-          async () => (await target.call('GET', 'database/creds/cut')).status === 200,
+          async () => (await target.statusOf('database/creds/cut')) === 200,
           90_000,
         );
       for (const role of ['web', 'cut'])

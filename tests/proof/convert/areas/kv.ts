@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { type Area, sameReads } from '../area.ts';
 
 const EXACT = ['12345678901234567890123', '0.10000000000000000000001', '1.50', '1e30'];
@@ -21,7 +21,7 @@ const ODD_PATHS = [
 const kv: Area = async (source, { name, exported }) => {
   const post = (path: string, body: unknown) => source.must('POST', path, body);
   const serves = (mount: string) =>
-    until(`${mount} serves`, async () => (await source.call('GET', `${mount}/config`)).status === 200);
+    until(`${mount} serves`, async () => (await source.statusOf(`${mount}/config`)) === 200);
   await post('sys/mounts/kv-one', { type: 'kv' });
   await post('sys/mounts/kv-upgraded', { type: 'kv', local: true });
   await post('kv-upgraded/old/app', DOCUMENT);
@@ -66,7 +66,7 @@ const kv: Area = async (source, { name, exported }) => {
       // Vault and OpenBao store the digits in version 2 too, but round them in each response.
       for (const path of exported ? ['kv-one/numbers'] : ['kv-one/numbers', 'kv-two/data/numbers'])
         assert.ok((await target.call('GET', path)).text.includes(EXACT.join(',')), path);
-      assert.deepEqual((await target.must('GET', 'kv-two/data/numbers')).data.data.n, EXACT.map(Number));
+      assert.deepEqual((await target.read('kv-two/data/numbers')).data.n, EXACT.map(Number));
     },
     async 'deleted versions can be undeleted, and destroyed or pruned ones cannot'(target) {
       for (const n of [2, 4, 5, 7]) assert.equal((await version(target, n)).status, 404);

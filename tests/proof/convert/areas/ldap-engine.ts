@@ -42,11 +42,9 @@ const ldapEngine: Area = async (source, { name, t, exported }) => {
     await source.must('GET', 'ldap-engine/creds/gone'),
   ];
   await source.must('DELETE', 'ldap-engine/role/gone');
-  await source.must('POST', 'sys/policies/acl/ldap-engine', {
-    policy: 'path "ldap-engine/library/pool/*" { capabilities = ["update"] }',
-  });
+  await source.putPolicy('ldap-engine', 'path "ldap-engine/library/pool/*" { capabilities = ["update"] }');
   const borrower = {
-    token: (await source.must('POST', 'auth/token/create', { policies: ['ldap-engine'] })).auth.client_token,
+    token: await source.createToken({ policies: ['ldap-engine'] }),
   };
   const returned = await source.must('POST', 'ldap-engine/library/pool/check-out', {});
   await write(source, 'library/pool/check-in');

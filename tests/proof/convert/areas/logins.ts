@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { ACME, ANNS_TOKEN, testGitHub } from '@holdfast/core/backends/auth/github/testing/github';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { serveOutside } from '../../../acceptance/outside.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { GROUPS, PASSWORD, PEOPLE, startOpenLdap } from '../../ldap/servers.ts';
 import type { Area } from '../area.ts';
 import {

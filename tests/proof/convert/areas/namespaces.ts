@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { type Area, sameReads } from '../area.ts';
 import { fillIdentity } from '../people.ts';
 
@@ -30,11 +30,7 @@ const area: Area = async (source, { name, exported }) => {
   const { unlock_key } = (await source.must('POST', 'sys/namespaces/api-lock/lock/namespaces-locked', {}))
     .data;
   const reach = (site: Site, token: string) =>
-    Promise.all(
-      [OUTER, INNER, LOCKED].map(
-        async (at) => (await site.call('GET', `${at}kv/a`, undefined, { token })).status,
-      ),
-    );
+    Promise.all([OUTER, INNER, LOCKED].map((at) => site.statusOf(`${at}kv/a`, token)));
   return {
     'namespaces keep their IDs, metadata and mounts': await sameReads(
       source,
@@ -66,11 +62,8 @@ const area: Area = async (source, { name, exported }) => {
       const path = `${OUTER}sys/namespaces/inner`;
       await target.must('DELETE', path);
       await until('its name is free', async () => (await target.call('POST', path, {})).status === 200);
-      assert.equal((await target.call('GET', `${INNER}kv/a`)).status, 404);
-      assert.equal(
-        (await target.call('GET', 'auth/token/lookup-self', undefined, { token: inner })).status,
-        403,
-      );
+      assert.equal(await target.statusOf(`${INNER}kv/a`), 404);
+      assert.equal(await target.statusOf('auth/token/lookup-self', inner), 403);
     },
   };
 };

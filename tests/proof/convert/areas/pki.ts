@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { acmeClient, mountUrl } from '../acme-client.ts';
 import type { Area } from '../area.ts';
 import { mountEngine, revoke } from '../engine.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { inspectPolicy } from '@holdfast/server/inspect';
 import { generator } from '../../../../core/src/model/policy/testing/generator.ts';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { type Area, findingAt } from '../area.ts';
 
 type Asked = readonly [method: string, path: string, body: object | undefined];

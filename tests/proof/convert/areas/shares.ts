@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeModern } from '../../../acceptance/site.ts';
+import { decodeModern } from '../../../../tools/cluster/site.ts';
 import type { Area } from '../area.ts';
 
 // The target of an export keeps its own shares.
@@ -12,7 +12,7 @@ const shares: Area = async (source, { exported }) =>
           await target.must('PUT', 'sys/generate-root/update', { nonce, key: source.keys[0] });
           const done = await target.must('PUT', 'sys/generate-root/update', { nonce, key: source.keys[2] });
           const token = decodeModern(done.encoded_token, otp);
-          const { data } = await target.must('GET', 'auth/token/lookup-self', undefined, { token });
+          const data = await target.read('auth/token/lookup-self', token);
           assert.deepEqual(data.policies, ['root']);
         },
       };

@@ -1,7 +1,7 @@
 /** The SSH and TOTP secrets engines. */
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { type Area, findingAt } from '../area.ts';
 import { mountEngine, revoke } from '../engine.ts';
 
@@ -61,9 +61,7 @@ const sshAndTotp: Area = async (source, { name, exported }) => {
   const password = (site = source) => site.must('POST', 'ssh/creds/otp', { ip: '10.1.2.3', username: 'dev' });
   const [unused, spent, leased] = [await password(), await password(), await password()];
   await ssh.write(source, 'verify', { otp: spent.data.key });
-  await source.must('POST', 'sys/policies/acl/ssh', {
-    policy: 'path "ssh/issue/*" { capabilities = ["update"] }',
-  });
+  await source.putPolicy('ssh', 'path "ssh/issue/*" { capabilities = ["update"] }');
   await source.must('POST', 'auth/token/roles/ssh', {
     allowed_entity_aliases: 'ssh',
     allowed_policies: 'ssh',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { type Area, sameReads } from '../area.ts';
 
 const TUNING = {
@@ -52,16 +52,14 @@ const NOT_EXPORTED = ['uuid', 'group_by'];
 
 const area: Area = async (source, { exported }) => {
   for (const [path, body] of Object.entries(SETTINGS)) await source.must('POST', path, body);
-  const { policy } = (await source.must('GET', 'sys/policies/acl/default')).data;
-  await source.must('POST', 'sys/policies/acl/default', {
-    policy: `${policy}\npath "system/kv/no" { capabilities = ["deny"] }`,
-  });
+  const { policy } = await source.read('sys/policies/acl/default');
+  await source.putPolicy('default', `${policy}\npath "system/kv/no" { capabilities = ["deny"] }`);
   await source.must('POST', 'sys/mounts/system/generic', { type: 'generic' });
   await source.must('POST', 'system/generic/a', { b: 'c' });
 
   await source.must('POST', 'auth/system-users/users/ann', { password: 'right' });
   const logIn = async (site: Site, password: string) =>
-    (await site.call('POST', 'auth/system-users/login/ann', { password }, { token: '' })).status;
+    (await site.tryLogin('auth/system-users/login/ann', { password })).status;
   for (const password of ['wrong', 'wrong']) await logIn(source, password);
 
   const log = join(source.node.folder, 'system-audit.log');
@@ -94,12 +92,12 @@ const area: Area = async (source, { exported }) => {
       assert.ok(readFileSync(log, 'utf8').includes(`"value":"${hash}"`));
     },
     async 'a rate limit holds'(target) {
-      assert.equal((await target.call('GET', 'system/slow/ab')).status, 404);
-      assert.equal((await target.call('GET', 'system/slow/ab')).status, 429);
+      assert.equal(await target.statusOf('system/slow/ab'), 404);
+      assert.equal(await target.statusOf('system/slow/ab'), 429);
     },
     async 'a user stays locked out until an operator unlocks them'(target) {
       assert.equal(await logIn(target, 'right'), 403);
-      const { accessor } = (await target.must('GET', 'sys/auth/system-users')).data;
+      const { accessor } = await target.read('sys/auth/system-users');
       await target.must('POST', `sys/locked-users/${accessor}/unlock/ann`, {});
       assert.equal(await logIn(target, 'right'), 200);
     },

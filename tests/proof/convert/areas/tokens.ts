@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { type Area, type Checks, sameReads } from '../area.ts';
 
 const POLICY = 'path "*" { capabilities = ["create", "read", "update", "list", "sudo"] }';
@@ -43,8 +43,7 @@ async function create(
 }
 
 async function login(site: Site): Promise<string> {
-  return (await site.must('POST', 'auth/tokens-users/login/ann', { password: 'x' }, { token: '' })).auth
-    .client_token;
+  return (await site.logIn('auth/tokens-users/login/ann', { password: 'x' })).client_token;
 }
 
 async function works(site: Site, token: string, headers = {}): Promise<boolean> {
@@ -158,7 +157,7 @@ async function kinds(source: Site, isExport: boolean): Promise<Checks> {
     },
     async cubbyholes(target) {
       for (const [n, token] of owners.entries())
-        assert.deepEqual((await target.must('GET', 'cubbyhole/tokens/note', undefined, { token })).data, {
+        assert.deepEqual(await target.read('cubbyhole/tokens/note', token), {
           n,
         });
     },
@@ -239,7 +238,7 @@ async function leases(source: Site, namespace = ''): Promise<Checks> {
       for (const { serial } of issued)
         await until(
           'the certificate is revoked',
-          async () => (await target.must('GET', `${pki}/cert/${serial}`)).data.revocation_time > 0,
+          async () => (await target.read(`${pki}/cert/${serial}`)).revocation_time > 0,
         );
     },
   };
@@ -271,7 +270,7 @@ async function accessTokens(source: Site, isExport: boolean): Promise<Checks> {
     assignments: ['allow_all'],
   });
   await source.must('POST', provider, { allowed_client_ids: ['*'], scopes_supported: ['tokens'] });
-  const { client_id, client_secret } = (await source.must('GET', 'identity/oidc/client/tokens')).data;
+  const { client_id, client_secret } = await source.read('identity/oidc/client/tokens');
   const client = { client_id, redirect_uri: CALLBACK };
   const asked = { ...client, response_type: 'code', scope: 'openid tokens', state: 's' };
   const { code } = await source.must('POST', `${provider}/authorize`, asked, { token: await login(source) });
@@ -318,11 +317,11 @@ async function namespaces(source: Site, isExport: boolean): Promise<Checks> {
       for (const [n, token] of owners.entries()) {
         // An export puts a cubbyhole into the namespace of its token.
         const path = `${isExport && token === parent ? '' : 'tokens-team/'}cubbyhole/note`;
-        assert.deepEqual((await target.must('GET', path, undefined, { token })).data, { n });
+        assert.deepEqual(await target.read(path, token), { n });
       }
       for (const token of held) {
         await target.must('GET', 'tokens-team/sys/mounts', undefined, { token });
-        assert.equal((await target.call('GET', 'sys/mounts', undefined, { token })).status, 403);
+        assert.equal(await target.statusOf('sys/mounts', token), 403);
       }
       await target.must('POST', 'auth/token/revoke', { token: parent });
       for (const token of [child, batch]) assert.ok(!(await works(target, token)));

@@ -1,7 +1,7 @@
 /** Transit keys of every type and in every state. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import type { Area } from '../area.ts';
 import { mountEngine } from '../engine.ts';
 

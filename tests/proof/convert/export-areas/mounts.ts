@@ -29,18 +29,18 @@ const mounts: ExportArea = async (source, { name, exported }) => {
   await source.must('POST', 'mounts-team/sys/namespaces/locked', {});
   await source.must('POST', 'mounts-team/sys/mounts/codes', { type: 'totp' });
   await source.must('POST', 'mounts-team/sys/namespaces/api-lock/lock/locked', {});
-  const { accessor } = (await source.must('GET', 'sys/auth/mounts-tuned')).data;
+  const { accessor } = await source.read('sys/auth/mounts-tuned');
   return {
     'mounts keep their tuning': await sameReads(source, [
       'sys/mounts/mounts/tuned/tune',
       'sys/auth/mounts-tuned/tune',
     ]),
     async 'a mount keeps its accessor, and stays local'(target) {
-      assert.equal((await target.must('GET', 'sys/auth/mounts-tuned')).data.accessor, accessor);
-      assert.equal((await target.must('GET', 'sys/mounts/mounts/tuned')).data.local, true);
+      assert.equal((await target.read('sys/auth/mounts-tuned')).accessor, accessor);
+      assert.equal((await target.read('sys/mounts/mounts/tuned')).local, true);
     },
     async 'a type that the target lacks is named'(target) {
-      const isThere = 'mounts-github/' in (await target.must('GET', 'sys/auth')).data;
+      const isThere = 'mounts-github/' in (await target.read('sys/auth'));
       assert.equal(isThere, name !== 'openbao');
       if (!isThere)
         assert.match(findingAt(exported.report().losses, 'auth/mounts-github/'), /no built-in auth method/);
@@ -48,10 +48,10 @@ const mounts: ExportArea = async (source, { name, exported }) => {
     async 'namespaces go to OpenBao, and a locked one stays locked'(target) {
       if (name !== 'openbao')
         return assert.match(findingAt(exported.report().losses, 'mounts-team/'), /only OpenBao/);
-      assert.deepEqual((await target.must('GET', 'sys/namespaces/mounts-team')).data.custom_metadata, {
+      assert.deepEqual((await target.read('sys/namespaces/mounts-team')).custom_metadata, {
         owner: 'shop',
       });
-      assert.equal((await target.must('GET', 'mounts-team/sys/mounts/codes')).data.type, 'totp');
+      assert.equal((await target.read('mounts-team/sys/mounts/codes')).type, 'totp');
       assert.match((await target.call('GET', 'mounts-team/locked/sys/mounts')).text, /locked/);
       await target.must('POST', 'mounts-team/sys/namespaces/api-lock/unlock/locked', {});
       await target.must('GET', 'mounts-team/locked/sys/mounts');

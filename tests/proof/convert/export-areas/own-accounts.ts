@@ -40,8 +40,7 @@ const ownAccounts: ExportArea = async (source, { name, t, exported }) => {
   });
   await ldap.write(source, 'library/pool/check-out');
   await ldap.write(source, 'library/pool/check-in');
-  const [returned] = (await source.must('GET', 'sys/leases/lookup/own-ldap/library/pool/check-out?list=true'))
-    .data.keys;
+  const [returned] = (await source.read('sys/leases/lookup/own-ldap/library/pool/check-out?list=true')).keys;
   const loan = await ldap.write(source, 'library/pool/check-out');
   const weekly = await ldap.read(source, 'static-cred/weekly');
   const lossAt = (path: string) => findingAt(exported.report().losses, path);
@@ -68,7 +67,7 @@ const ownAccounts: ExportArea = async (source, { name, t, exported }) => {
     },
     async 'a role whose MFA device Vault would ignore is left out'(target) {
       assert.match(lossAt('own-aws/roles/guarded'), /mfa_serial_number/);
-      assert.equal((await target.call('GET', 'own-aws/roles/guarded')).status, 404);
+      assert.equal(await target.statusOf('own-aws/roles/guarded'), 404);
     },
     async 'the target goes on rotating'(target) {
       const [password, key] = [

@@ -5,8 +5,8 @@ import { signer } from '@holdfast/core/backends/auth/jose/testing/issuer';
 import { REVIEWER, testApiServer } from '@holdfast/core/backends/auth/kubernetes/testing/api-server';
 import { certify, type TestCertificate } from '@holdfast/core/base/x509/testing/authority';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { serveOutside } from '../../../acceptance/outside.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { type ExportArea, findingAt } from '../area.ts';
 import { authMount } from '../auth-mount.ts';
 
@@ -36,10 +36,11 @@ const passwords: ExportArea = async (source, { name, exported }) => {
   const secret = { password: 'secret' };
   await users.write('users/bound', { ...secret, token_strictly_bind_ip: true });
   await users.write('users/tagged', { ...secret, alias_metadata: { team: 'shop' } });
-  const { accessor } = (await source.must('GET', 'sys/auth/own-userpass')).data;
-  await source.must('POST', 'sys/policies/acl/own-auth', {
-    policy: `path "{{identity.entity.aliases.${accessor}.custom_metadata.team}}/*" { capabilities = ["deny"] }`,
-  });
+  const { accessor } = await source.read('sys/auth/own-userpass');
+  await source.putPolicy(
+    'own-auth',
+    `path "{{identity.entity.aliases.${accessor}.custom_metadata.team}}/*" { capabilities = ["deny"] }`,
+  );
   await roles.write('role/web', { role_id: 'web' });
   const { data } = await source.must('POST', roles.at('role/web/secret-id'), {});
   return {
@@ -49,7 +50,7 @@ const passwords: ExportArea = async (source, { name, exported }) => {
       assert.match(findingAt(exported.report().losses, users.at(`users/${lost}`)), /not exported/);
       const { auth } = (await users.tryLogin(target, secret, `login/${kept}`)).json;
       const token = (await target.must('POST', 'auth/token/lookup', { token: auth.client_token })).data;
-      const entity = (await target.must('GET', `identity/entity/id/${auth.entity_id}`)).data;
+      const entity = await target.read(`identity/entity/id/${auth.entity_id}`);
       if (name === 'openbao') assert.deepEqual(token.bound_cidrs, ['127.0.0.1']);
       else assert.deepEqual(entity.aliases[0].custom_metadata, { team: 'shop' });
     },
@@ -106,10 +107,7 @@ const certificates: ExportArea = async (source, { name, exported }) => {
     },
     async 'OpenBao gets no role with a constraint that it lacks'(target) {
       for (const role of Object.keys(ofVault))
-        assert.equal(
-          (await target.call('GET', mount.at(`certs/${role}`))).status,
-          name === 'openbao' ? 404 : 200,
-        );
+        assert.equal(await target.statusOf(mount.at(`certs/${role}`)), name === 'openbao' ? 404 : 200);
     },
   };
 };

@@ -1,8 +1,8 @@
 /** What Holdfast's drivers accept and the Go plugins do not, and rotations that are unfinished at the export. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { DATABASES } from '../../databases/servers.ts';
 import { type ExportArea, findingAt } from '../area.ts';
 import { mountEngine, renew, revoke } from '../engine.ts';
@@ -106,7 +106,7 @@ const ownDatabase: ExportArea = async (source, { name, t, exported }) => {
     Date.now() + 1000 * (await read(site, `static-creds/dated${at}`)).ttl;
   const dates = await Promise.all(SCHEDULES.map((_, at) => dueOf(source, at)));
   const lossAt = (path: string) => findingAt(exported.report().losses, `${MOUNT}/${path}`);
-  const statusOf = async (site: Site, path: string) => (await site.call('GET', `${MOUNT}/${path}`)).status;
+  const statusOf = (site: Site, path: string) => site.statusOf(`${MOUNT}/${path}`);
 
   return {
     async 'the login and the placeholders work in every spelling'(target) {

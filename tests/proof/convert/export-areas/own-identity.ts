@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createPublicKey, randomUUID, verify } from 'node:crypto';
 import { passcodeOf } from '../../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { activeOf } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { type Checks, type ExportArea, findingAt } from '../area.ts';
 
 type Context = Parameters<ExportArea>[1];
@@ -42,13 +42,12 @@ async function write(site: Site, path: string, body: object = {}) {
 
 async function mountUsers(site: Site, at: string): Promise<string> {
   await write(site, `${at}sys/auth/${USERS}`, { type: 'userpass' });
-  return (await site.must('GET', `${at}sys/auth/${USERS}`)).data.accessor;
+  return (await site.read(`${at}sys/auth/${USERS}`)).accessor;
 }
 
 /** Logs in. Returns undefined if the login is refused. */
 async function logIn(site: Site, user: string, at = '') {
-  return (await site.call('POST', `${at}auth/${USERS}/login/${user}`, { password: user }, { token: '' })).json
-    .auth;
+  return (await site.tryLogin(`${at}auth/${USERS}/login/${user}`, { password: user })).json.auth;
 }
 
 async function addUser(site: Site, user: string, at = '') {
@@ -76,7 +75,7 @@ async function groups(source: Site, accessor: string, { name, exported }: Contex
   }
   const large = await write(source, 'identity/group', { member_entity_ids: crowd, policies: [USERS] });
   await write(source, `sys/auth/${USERS}-github`, { type: 'github' });
-  const github = (await source.must('GET', `sys/auth/${USERS}-github`)).data.accessor;
+  const github = (await source.read(`sys/auth/${USERS}-github`)).accessor;
   const alias = await write(source, 'identity/entity-alias', {
     name: 'ann',
     canonical_id: ann,
@@ -85,7 +84,7 @@ async function groups(source: Site, accessor: string, { name, exported }: Contex
   const odd = await write(source, 'identity/entity', { metadata: { 'cost center': '7' } });
   return {
     async 'a sharded group has all its members'(target) {
-      const { member_entity_ids } = (await target.must('GET', `identity/group/id/${large.id}`)).data;
+      const { member_entity_ids } = await target.read(`identity/group/id/${large.id}`);
       assert.deepEqual(member_entity_ids.toSorted(), crowd.toSorted());
       assert.deepEqual((await logIn(target, 'ann')).identity_policies, [USERS]);
     },
@@ -97,7 +96,7 @@ async function groups(source: Site, accessor: string, { name, exported }: Contex
     },
     async 'metadata that the target would refuse is read, and named'(target) {
       const path = `identity/entity/id/${odd.id}`;
-      assert.deepEqual((await target.must('GET', path)).data.metadata, { 'cost center': '7' });
+      assert.deepEqual((await target.read(path)).metadata, { 'cost center': '7' });
       assert.match((await target.call('POST', path, { policies: ['a'] })).text, /invalid characters/);
       assert.match(findingAt(exported.report().notes, path), /metadata key/);
     },
@@ -113,12 +112,9 @@ async function groups(source: Site, accessor: string, { name, exported }: Contex
       await target.must('DELETE', `identity/group/id/${large.id}`);
       await target.restart();
       await activeOf([target]);
-      assert.equal(
-        (await target.must('GET', 'identity/entity/name/own-identity-renamed')).data.aliases.length,
-        1,
-      );
+      assert.equal((await target.read('identity/entity/name/own-identity-renamed')).aliases.length, 1);
       for (const path of [`entity/id/${deleted}`, `group/id/${large.id}`])
-        assert.equal((await target.call('GET', `identity/${path}`)).status, 404);
+        assert.equal(await target.statusOf(`identity/${path}`), 404);
     },
   };
 }
@@ -184,7 +180,7 @@ async function provider(source: Site): Promise<Checks> {
     template: '{"groups": {{identity.entity.groups.ids}}}',
   });
   await write(source, `identity/oidc/client/${USERS}`, { assignments: [USERS], redirect_uris: [CALLBACK] });
-  const { client_id, client_secret } = (await source.must('GET', `identity/oidc/client/${USERS}`)).data;
+  const { client_id, client_secret } = await source.read(`identity/oidc/client/${USERS}`);
   await write(source, base, { allowed_client_ids: [client_id], scopes_supported: [USERS] });
   const { keys } = await source.must('GET', `${base}/.well-known/keys`);
   const authorize = async (site: Site, user: string) => {
@@ -271,17 +267,13 @@ async function namespace(source: Site, { exported }: Context): Promise<Checks> {
   return {
     async 'in a namespace, IDs gain its suffix, and tokens keep their entity'(target) {
       assert.match(findingAt(exported.report().notes, `${TEAM}identity/entity`), /appends/);
-      const { data } = await target.must('GET', `${TEAM}auth/token/lookup-self`, undefined, {
-        token: gus.client_token,
-      });
+      const data = await target.read(`${TEAM}auth/token/lookup-self`, gus.client_token);
       assert.deepEqual([data.entity_id, data.identity_policies], [gus.entity_id + suffix, [USERS]]);
     },
     async 'a member from another namespace is lost'(target) {
       const path = `${TEAM}identity/group/id/${group.id}`;
       assert.match(findingAt(exported.report().losses, path), /members from other namespaces/);
-      assert.deepEqual((await target.must('GET', path + suffix)).data.member_entity_ids, [
-        gus.entity_id + suffix,
-      ]);
+      assert.deepEqual((await target.read(path + suffix)).member_entity_ids, [gus.entity_id + suffix]);
     },
     async 'enforcements with one ID in two namespaces both apply, with the method of the root'(target) {
       assert.equal(await passes(target, 'gus', method_id, urls.gus, TEAM), true);

@@ -39,16 +39,16 @@ const ownKv: ExportArea = async (source, { name, exported }) => {
         options: { cas: 1 },
       });
       assert.equal(data.version, 2);
-      assert.equal((await target.call('GET', 'own-kv/data/waiting/app?version=1')).status, 404);
+      assert.equal(await target.statusOf('own-kv/data/waiting/app?version=1'), 404);
       await target.must('POST', 'own-kv/data/waiting/new', { data: {} });
       await target.must('DELETE', 'own-kv/metadata/waiting/app');
-      assert.deepEqual((await target.must('GET', 'own-kv/metadata/waiting?list=true')).data.keys, ['new']);
+      assert.deepEqual((await target.read('own-kv/metadata/waiting?list=true')).keys, ['new']);
     },
     async 'what the target cannot serve is named'(target) {
       assert.match(loss(`own-kv/metadata/${TOO_DEEP}`), /too many segments/);
       assert.match(loss('own-kv/metadata/empty//segment'), /empty segment/);
       assert.match(loss('own-kv/data/overflow'), /range of a double/);
-      assert.equal((await target.call('GET', 'own-kv/data/overflow')).status, 500);
+      assert.equal(await target.statusOf('own-kv/data/overflow'), 500);
       assert.match(loss('own-kv-one/a..b'), isOpenBao ? /^$/ : /two dots/);
     },
     async 'check-and-set of metadata is enforced, or its secrets stay behind'(target) {
@@ -56,7 +56,7 @@ const ownKv: ExportArea = async (source, { name, exported }) => {
         for (const path of ['own-kv/metadata/guarded', 'own-kv-guarded/'])
           assert.match(loss(path), /metadata_cas_required/);
         for (const path of ['own-kv/metadata/guarded', 'own-kv-guarded/config'])
-          assert.equal((await target.call('GET', path)).status, 404);
+          assert.equal(await target.statusOf(path), 404);
         return;
       }
       for (const path of ['own-kv/metadata/guarded', 'own-kv-guarded/metadata/new'])

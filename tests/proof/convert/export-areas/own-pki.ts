@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { acmeClient, mountUrl } from '../acme-client.ts';
 import { type Checks, type ExportArea, findingAt } from '../area.ts';
 import { mountEngine } from '../engine.ts';
@@ -147,7 +147,7 @@ async function restrictions(source: Site, { name, exported }: Context): Promise<
       assert.equal(/always_enforce_err/.test(lossAt(`issuer/${strict.issuer_id}`)), !isVault);
     },
     async 'ACME is disabled where its address ranges would be ignored'(target) {
-      assert.equal((await target.call('GET', 'own-pki/acme/directory')).status, isVault ? 200 : 404);
+      assert.equal(await target.statusOf('own-pki/acme/directory'), isVault ? 200 : 404);
       assert.equal(/ACME is disabled/.test(lossAt('config/acme')), !isVault);
     },
   };
@@ -250,7 +250,7 @@ async function revocations(source: Site, { exported }: Context): Promise<Checks>
 }
 
 async function tidied(site: Site, mount: string): Promise<void> {
-  const state = async () => (await site.must('GET', `${mount}/tidy-status`)).data.state;
+  const state = async () => (await site.read(`${mount}/tidy-status`)).state;
   for (let polls = 0; polls < POLLS_MAX && /Running|Inactive/.test(await state()); polls++) await sleep(100);
   assert.equal(await state(), 'Finished');
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { policyWarnings } from '../../../../core/src/convert/converters/system/policy-warnings-export.ts';
 import { parsePolicy } from '../../../../core/src/model/policy/policy.ts';
 import { generator } from '../../../../core/src/model/policy/testing/generator.ts';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { type ExportArea, findingAt, sameReads } from '../area.ts';
 
 type Asked = readonly [method: string, path: string, body?: object | undefined];
@@ -152,7 +152,7 @@ const area: ExportArea = async (source, { name, exported }) => {
     }
   };
   const plain = `# Ours.\npath "rules/{{identity.entity.id}}/*" {\n  ${READ}\n  allowed_parameters = { x = [1, "a*", ["b"]] }\n}\n`;
-  await source.must('POST', 'sys/policies/acl/rules-plain', { policy: plain });
+  await source.putPolicy('rules-plain', plain);
   await bypasses(source);
   const temporary = await holder(new Map([['rules-temporary', `path "rules/a" { ${READ} }`]]), {
     ttl: '1h',
@@ -190,7 +190,7 @@ const area: ExportArea = async (source, { name, exported }) => {
       assert.deepEqual(data['rules/a'], [product === 'vault' ? 'deny' : 'read']);
       if (product === 'vault') return assert.match(lossOf('rules-temporary'), /no expiration/);
       const path = 'sys/policies/acl/rules-temporary';
-      assert.ok(Date.parse((await target.must('GET', path)).data.expiration) > Date.now());
+      assert.ok(Date.parse((await target.read(path)).expiration) > Date.now());
       assert.equal((await target.call('POST', path, { policy: '# none' })).status, 400);
       await target.must('POST', path, { policy: '# none', cas: 1 });
     },

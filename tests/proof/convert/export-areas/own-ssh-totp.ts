@@ -1,6 +1,6 @@
 /** SSH roles that the target would read otherwise, CAs of every type, and used TOTP codes. */
 import assert from 'node:assert/strict';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { type ExportArea, findingAt } from '../area.ts';
 import { mountEngine } from '../engine.ts';
 

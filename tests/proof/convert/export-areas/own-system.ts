@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Site } from '../../../acceptance/site.ts';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { type ExportArea, findingAt } from '../area.ts';
 
 const SLOW = { rate: 1, interval: '1h' };
@@ -30,9 +30,9 @@ const SETUP: readonly (readonly [path: string, body: object])[] = [
 const area: ExportArea = async (source, { name, exported }) => {
   for (const [path, body] of SETUP) await source.must('POST', path, body);
   const logIn = (site: Site, password: string) =>
-    site.call('POST', 'settings/auth/users/login/ann', { password }, { token: '' });
+    site.tryLogin('settings/auth/users/login/ann', { password });
   await logIn(source, 'wrong');
-  const { accessor } = (await source.must('GET', 'settings/sys/auth/users')).data;
+  const { accessor } = await source.read('settings/sys/auth/users');
   const lossOf = (path: string) => findingAt(exported.report().losses, path);
   const twice = async (ask: () => Promise<{ status: number }>) => [
     (await ask()).status,
@@ -40,16 +40,11 @@ const area: ExportArea = async (source, { name, exported }) => {
   ];
   return {
     async 'a password policy that Go would not parse generates the same passwords'(target) {
-      assert.match(
-        (await target.must('GET', 'sys/policies/password/settings/generate')).data.password,
-        /^[${]{7}$/,
-      );
+      assert.match((await target.read('sys/policies/password/settings/generate')).password, /^[${]{7}$/);
     },
     async 'a rate limit holds for its role, and by address where it had groups'(target) {
       assert.deepEqual(
-        await twice(() =>
-          target.call('POST', 'auth/settings-roles/login', { role_id: 'web' }, { token: '' }),
-        ),
+        await twice(() => target.tryLogin('auth/settings-roles/login', { role_id: 'web' })),
         [200, 429],
       );
       assert.deepEqual(await twice(() => target.call('GET', 'settings-grouped/a')), [404, 429]);

@@ -1,7 +1,7 @@
 /** Tokens that the operator has not given, leases without a service token, and limits that the target would drop at a renewal. */
 import assert from 'node:assert/strict';
+import type { Site } from '../../../../tools/cluster/builder.ts';
 import { activeOf, until } from '../../../../tools/cluster/node.ts';
-import type { Site } from '../../../acceptance/site.ts';
 import { type Checks, type ExportArea, findingAt } from '../area.ts';
 
 type Token = { readonly client_token: string; readonly accessor: string };
@@ -37,11 +37,11 @@ async function create(
 }
 
 async function login(site: Site, user: string): Promise<Token & { readonly entity_id: string }> {
-  return (await site.must('POST', `auth/${NAME}/login/${user}`, { password: 'x' }, { token: '' })).auth;
+  return site.logIn(`auth/${NAME}/login/${user}`, { password: 'x' });
 }
 
 async function works(site: Site, { client_token: token }: Token): Promise<boolean> {
-  return (await site.call('GET', 'auth/token/lookup-self', undefined, { token })).status === 200;
+  return (await site.statusOf('auth/token/lookup-self', token)) === 200;
 }
 
 async function mountPki(site: Site, namespace = ''): Promise<void> {
@@ -72,7 +72,7 @@ async function mustEnd(site: Site, { data }: Issued, namespace = ''): Promise<vo
   const path = `${namespace}${NAME}/cert/${data.serial_number}`;
   await until(
     'the certificate is revoked',
-    async () => (await site.must('GET', path)).data.revocation_time > 0,
+    async () => (await site.read(path)).revocation_time > 0,
     REVOCATION_MS_MAX,
   );
 }
@@ -131,13 +131,13 @@ async function trees(source: Site, exported: Export): Promise<Checks> {
       await tidy(target);
       await target.restart();
       await activeOf([target]);
-      const { keys } = (await target.must('GET', 'auth/token/accessors?list=true')).data;
+      const { keys } = await target.read('auth/token/accessors?list=true');
       for (const { accessor } of [top, kept, leaf, chosen]) {
         assert.ok(keys.includes(accessor));
         await target.must('POST', 'auth/token/renew-accessor', { accessor });
       }
       for (const { client_token: token } of [kept, chosen])
-        assert.deepEqual((await target.must('GET', 'cubbyhole/a/b', undefined, { token })).data, { c: 1 });
+        assert.deepEqual(await target.read('cubbyhole/a/b', token), { c: 1 });
       for (const one of issued) assert.ok(await hasLease(target, one));
       await target.must('POST', 'auth/token/revoke-accessor', { accessor: top.accessor });
       for (const one of issued) await mustEnd(target, one);

@@ -65,7 +65,7 @@ const ownTransit: ExportArea = async (source, { name, exported }) => {
         fixed: /derivation/,
       })) {
         assert.match(loss(key), reason);
-        assert.equal((await target.call('GET', `own-transit/keys/${key}`)).status, 404);
+        assert.equal(await target.statusOf(`own-transit/keys/${key}`), 404);
       }
     },
   };

@@ -18,9 +18,9 @@ import {
 } from '@holdfast/core/testing/backends/aws-auth';
 import { nodeCrypto } from '@holdfast/server/crypto/node-crypto';
 import { Client } from 'ldapts';
+import type { Cleanup } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import { serveOutside } from '../../../acceptance/outside.ts';
-import type { Cleanup } from '../../../acceptance/site.ts';
 import { DATABASES } from '../../databases/servers.ts';
 import { PASSWORD, PEOPLE, ROLE, startOpenLdap } from '../../ldap/servers.ts';
 import { ALLOW_ALL, startMoto } from '../../moto.ts';

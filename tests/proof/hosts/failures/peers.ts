@@ -6,11 +6,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AnyJson, UnavailableError } from '../../../../tools/cluster/api.ts';
+import type { Cleanup } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import { ROOT } from '../../../../tools/layers.ts';
-import type { Cleanup } from '../../../acceptance/site.ts';
-import { type Certificates, type Server, send, startBoth } from '../openbao/beside.ts';
-import { vaultServer } from '../vault-server.ts';
+import { type Certificates, type Server, send, startBoth, vaultServer } from '../openbao/beside.ts';
 
 export type Peer = 'Vault' | 'OpenBao';
 

@@ -1,8 +1,8 @@
 /** The network between the servers and an external service on loopback. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
+import type { Cleanup } from '../../../../tools/cluster/builder.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
-import type { Cleanup } from '../../../acceptance/site.ts';
 
 /** A service that is `down` refuses connections. A `silent` one accepts them, and never answers. */
 export type Condition = 'up' | 'slow' | 'down' | 'silent';

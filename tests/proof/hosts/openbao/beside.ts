@@ -6,15 +6,14 @@
  * saved from the same server's responses. `shows:web` in place of a header names a client certificate.
  */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type AnyJson, type ApiOptions, callApi } from '../../../../tools/cluster/api.ts';
-import { until } from '../../../../tools/cluster/node.ts';
+import { type AnyJson, type ApiOptions, callApi, successOf } from '../../../../tools/cluster/api.ts';
+import { type Cleanup, startSite } from '../../../../tools/cluster/builder.ts';
+import { Daemon } from '../../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
-import { needOpenBao } from '../../../../tools/need.ts';
-import { type Cleanup, startSite } from '../../../acceptance/site.ts';
+import { Workspace } from '../../../../tools/cluster/workspace.ts';
+import { needOpenBao, needVault } from '../../../../tools/need.ts';
 
 /** A request, with the reason if its responses may differ. A reason that is no longer needed fails the test. */
 export type Compared = string | readonly [request: string, reason: string];
@@ -208,57 +207,40 @@ export function openBao(t: Cleanup, storage?: (folder: string) => string): Retur
   return devServer(t, needOpenBao(), storage);
 }
 
-/** OpenBao and Vault take the same flags. */
-export async function devServer(
+/** `config` is the text of a configuration file. */
+export function vaultServer(
   t: Cleanup,
-  program: string,
-  storage?: (folder: string) => string,
-): Promise<Server & { readonly address: string; readonly caFile: string }> {
-  const home = mkdtempSync(join(tmpdir(), 'openbao-'));
-  const caFile = join(home, 'vault-ca.pem');
-  const configFile = join(home, 'bao.hcl');
-  if (storage !== undefined) writeFileSync(configFile, storage(home));
-  const address = `127.0.0.1:${await freePort()}`;
-  const server = spawn(
-    program,
-    [
-      'server',
-      '-dev-tls',
-      `-dev-tls-cert-dir=${home}`,
-      '-dev-root-token-id=root',
-      `-dev-listen-address=${address}`,
-      ...(storage === undefined ? [] : [`-config=${configFile}`]),
-    ],
-    { env: { HOME: home, AWS_EC2_METADATA_DISABLED: 'true' }, stdio: 'ignore' },
-  );
-  t.after(async () => {
-    await ended(server);
-    rmSync(home, { recursive: true, force: true });
-  });
-  await until(`${program} is unsealed`, async () => {
-    // The client keeps what it first reads of the file.
-    if (!existsSync(caFile) || !readFileSync(caFile, 'utf8').includes('END CERTIFICATE')) return false;
-    const health = await callApi({ address: `https://${address}`, caFile }, 'GET', 'sys/health').catch(
-      () => undefined,
-    );
-    return health?.status === 200;
-  });
-  return {
-    kept: new Map(),
-    rootToken: 'root',
-    address: `https://${address}`,
-    caFile,
-    ask({ method, path, body, shows, ...options }) {
-      const server = { address: `https://${address}`, caFile };
-      return callApi({ ...server, ...options, ...(shows && { shows }) }, method, path, body);
-    },
-  };
+  config?: string,
+  program = needVault(),
+): ReturnType<typeof devServer> {
+  return devServer(t, program, config === undefined ? undefined : () => config);
 }
 
-function ended(server: ChildProcess): Promise<void> {
-  return new Promise((resolve) => {
-    if (server.exitCode !== null || server.signalCode !== null) return resolve();
-    server.once('exit', () => resolve());
-    server.kill('SIGKILL');
-  });
+/** A development server. OpenBao and Vault take the same flags. */
+export async function devServer(t: Cleanup, program: string, storage?: (folder: string) => string) {
+  const workspace = new Workspace(t, 'peer');
+  const { folder } = workspace;
+  const host = `127.0.0.1:${await freePort()}`;
+  const target = { address: `https://${host}`, caFile: join(folder, 'vault-ca.pem') };
+  const command = [
+    ...[program, 'server', '-dev-tls', `-dev-tls-cert-dir=${folder}`],
+    ...['-dev-root-token-id=root', `-dev-listen-address=${host}`],
+    ...(storage === undefined ? [] : [`-config=${workspace.write('bao.hcl', storage(folder))}`]),
+  ];
+  const env = { HOME: folder, AWS_EC2_METADATA_DISABLED: 'true' };
+  await new Daemon(workspace, command, { env }).start(
+    async () =>
+      // The client keeps what it first reads of the file.
+      readFileSync(target.caFile, 'utf8').includes('END CERTIFICATE') &&
+      (await callApi(target, 'GET', 'sys/health')).status === 200,
+  );
+  return {
+    ...target,
+    kept: new Map<string, string>(),
+    rootToken: 'root',
+    ask: ({ method, path, body, shows, ...options }: Asked) =>
+      callApi({ ...target, ...options, ...(shows && { shows }) }, method, path, body),
+    must: async (method: string, path: string, body?: object): Promise<AnyJson> =>
+      successOf(`${method} ${path}`, await callApi({ ...target, token: 'root' }, method, path, body)),
+  };
 }

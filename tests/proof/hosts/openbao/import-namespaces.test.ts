@@ -1,12 +1,12 @@
 /** Imports the namespaces of an OpenBao. Each test builds on the one before. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { run } from '../../../../cli/src/run.ts';
-import { pretendedHost } from '../../../../cli/src/testing/pretended-host.ts';
 import { passcodeOf } from '../../../../core/src/backends/engines/identity/mfa/testing/passcode.ts';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
+import { type Site, startSite } from '../../../../tools/cluster/builder.ts';
+import { sourceEnv } from '../../../../tools/cluster/cli.ts';
+import { runInProcess } from '../../../../tools/cluster/cli-in-process.ts';
 import { until } from '../../../../tools/cluster/node.ts';
-import { type Site, startSite } from '../../../acceptance/site.ts';
 import { openBao } from './beside.ts';
 import { asking } from './lived-in.ts';
 
@@ -16,11 +16,7 @@ const [bao, site, other] = await Promise.all([
   startSite({ after }, 'subtree'),
 ]);
 const old = asking(bao);
-const FROM_BAO = {
-  VAULT_SOURCE_ADDR: bao.address,
-  VAULT_SOURCE_CACERT: bao.caFile,
-  VAULT_SOURCE_TOKEN: bao.rootToken,
-};
+const FROM_BAO = sourceEnv(bao);
 
 await old('POST', 'sys/namespaces/shop', { custom_metadata: { owner: 'ann' } });
 await old('POST', 'shop/sys/namespaces/pay', {});
@@ -39,11 +35,8 @@ await old('POST', 'shop/pay/identity/group', {
   member_entity_ids: [bob],
 });
 
-async function cli(to: Site, flags: readonly string[], source: Readonly<Record<string, string>> = FROM_BAO) {
-  const host = pretendedHost({ env: { ...to.node.clientEnv(to.rootToken), ...source } });
-  const status = await run(host, 'holdfast', ['operator', 'import', ...flags]);
-  return { status, stdout: host.out(), stderr: host.err() };
-}
+const cli = (to: Site, flags: readonly string[], source = FROM_BAO) =>
+  runInProcess(['operator', 'import', ...flags], { ...to.node.clientEnv(to.rootToken), ...source });
 
 async function moveIn(...flags: readonly string[]) {
   const { status, stdout, stderr } = await cli(site, ['-source-raw', '-format=json', ...flags]);
@@ -59,20 +52,19 @@ async function moveIn(...flags: readonly string[]) {
 async function assertBobReads(at: Site, namespace: string): Promise<void> {
   const { auth } = await at.must('POST', `${namespace}auth/userpass/login/bob`, { password: 'of-bob' });
   assert.equal(auth.entity_id, bob);
-  const { data } = await at.must('GET', `${namespace}kv/app`, undefined, { token: auth.client_token });
+  const data = await at.read(`${namespace}kv/app`, auth.client_token);
   assert.deepEqual(data, { of: 'shop/pay/' });
 }
 
 test('a dry run reports what the run then creates in every namespace, and a second run changes nothing', async () => {
   const planned = await moveIn('-dry-run');
-  assert.equal((await site.call('GET', 'sys/namespaces/shop')).status, 404);
+  assert.equal(await site.statusOf('sys/namespaces/shop'), 404);
   assert.deepEqual([planned.failed, planned.status], ['', 0]);
   assert.deepEqual(await moveIn(), planned);
   for (const path of ['sys/namespaces/shop/', 'shop/sys/namespaces/pay/', 'shop/pay/kv/app'])
     assert.ok(planned.changes.includes(`created ${path}`), path);
-  assert.deepEqual((await site.must('GET', 'sys/namespaces/shop')).data.custom_metadata, { owner: 'ann' });
-  for (const at of ['shop/', 'lab/'])
-    assert.deepEqual((await site.must('GET', `${at}kv/app`)).data, { of: at });
+  assert.deepEqual((await site.read('sys/namespaces/shop')).custom_metadata, { owner: 'ann' });
+  for (const at of ['shop/', 'lab/']) assert.deepEqual(await site.read(`${at}kv/app`), { of: at });
   await assertBobReads(site, 'shop/pay/');
   assert.deepEqual(await moveIn(), { status: 0, changes: [], failed: '' });
 });
@@ -104,7 +96,7 @@ test('a namespace that was created here gets nothing without -overwrite', async 
   await old('POST', 'taken/sys/mounts/kv', { type: 'kv' });
   await site.must('POST', 'sys/namespaces/taken', {});
   assert.match((await moveIn('-exclude=safe')).failed, /^sys\/namespaces\/taken\/: it already exists/m);
-  assert.equal((await site.must('GET', 'taken/sys/mounts')).data['kv/'], undefined);
+  assert.equal((await site.read('taken/sys/mounts'))['kv/'], undefined);
 });
 
 test('one subtree is imported into another, which has to exist', async () => {
@@ -115,7 +107,7 @@ test('one subtree is imported into another, which has to exist', async () => {
   assert.equal(status, 0, stdout);
   assert.match(stdout, /^From namespace shop\/ to namespace retail\/.*^pay\/kv\/ /ms);
   await assertBobReads(other, 'retail/pay/');
-  assert.deepEqual((await other.must('GET', 'sys/namespaces?list=true')).data.keys, ['retail/']);
+  assert.deepEqual((await other.read('sys/namespaces?list=true')).keys, ['retail/']);
 });
 
 test('a cluster is not imported into one of its own namespaces', async () => {
@@ -143,7 +135,7 @@ test('a namespace that is gone on the source stays until -overwrite, and a recre
   await assertBobReads(site, 'shop/pay/');
   await site.must('DELETE', 'sys/namespaces/lab');
   assert.equal((await moveIn('-exclude=safe', '-overwrite', '-yes')).failed, '');
-  assert.deepEqual((await site.must('GET', 'sys/namespaces?list=true')).data.keys, ['lab/', 'taken/']);
+  assert.deepEqual((await site.read('sys/namespaces?list=true')).keys, ['lab/', 'taken/']);
 });
 
 test('an MFA enrollment in a namespace arrives, and so does a KV mount whose salt looks compressed', async () => {
@@ -168,5 +160,5 @@ test('an MFA enrollment in a namespace arrives, and so does a KV mount whose sal
   const headers = { 'x-vault-mfa': `${method_id}:${passcodeOf(url, Date.now())}` };
   assert.notEqual((await site.must(...login, { headers })).auth.client_token, '');
   await site.must('POST', 'salted/undelete/db', { versions: [1] });
-  assert.deepEqual((await site.must('GET', 'salted/data/db')).data.data, { password: 'deleted' });
+  assert.deepEqual((await site.read('salted/data/db')).data, { password: 'deleted' });
 });

@@ -2,17 +2,16 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { PostgresqlServer } from '../../../../server/src/storage/testing/postgresql-server.ts';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
-import { runCli } from '../../../../tools/cluster/cli.ts';
+import { startSite } from '../../../../tools/cluster/builder.ts';
+import { sourceEnv } from '../../../../tools/cluster/cli.ts';
+import { startDatabase } from '../../../../tools/cluster/postgresql.ts';
 import { must, needPrograms } from '../../../../tools/need.ts';
-import { startSite } from '../../../acceptance/site.ts';
 import { openBao } from './beside.ts';
 import { type Ask, asking, liveIn, MESSAGE, ODD_PATH, TRANSIT_KEYS } from './lived-in.ts';
 
 needPrograms('openssl');
-const database = await PostgresqlServer.start();
-after(() => database[Symbol.asyncDispose]());
+const database = await startDatabase({ after });
 await database.sql("CREATE ROLE app LOGIN; CREATE ROLE keeper LOGIN SUPERUSER PASSWORD 'of-keeper'");
 const [bao, site] = await Promise.all([openBao({ after }), startSite({ after }, 'import')]);
 const old = asking(bao);
@@ -20,13 +19,8 @@ const here: Ask = (...request) => site.must(...request).then((json) => json?.aut
 const held = await liveIn(old, `postgresql://keeper:of-keeper@${database.address}:${database.port}/postgres`);
 
 async function moveIn(...flags: readonly string[]) {
-  const env = {
-    ...site.node.clientEnv(site.rootToken),
-    VAULT_SOURCE_ADDR: bao.address,
-    VAULT_SOURCE_CACERT: bao.caFile,
-    VAULT_SOURCE_TOKEN: bao.rootToken,
-  };
-  const { status, stdout, stderr } = await runCli(['operator', 'import', '-format=json', ...flags], { env });
+  const args = ['operator', 'import', '-format=json', ...flags];
+  const { status, stdout, stderr } = await site.cli(args, { env: sourceEnv(bao) });
   assert.notEqual(stdout, '', stderr);
   const report = JSON.parse(stdout);
   const isComplete = !report.left_behind.some(({ omitted }: AnyJson) => omitted);

@@ -1,14 +1,15 @@
 /** The GCP login, external in Vault too. Its registered environment points Google's SDK at a mock. */
-import { generateKeyPairSync, sign } from 'node:crypto';
+import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
+import type { Cleanup } from '../../../../tools/cluster/builder.ts';
+import { signJwt } from '../../../../tools/cluster/jwt.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { insist, Site } from '../../../../tools/cluster/site.ts';
 import { must, needPlugin } from '../../../../tools/need.ts';
 import { scratchFolder } from '../../../../tools/scratch-folder.ts';
-import type { Cleanup } from '../../../acceptance/site.ts';
 import type { SetUp } from '../migrant.ts';
 import { migratingLogin } from './login.ts';
 
@@ -60,11 +61,6 @@ async function startGoogle(t: Cleanup) {
   await once(server, 'listening');
   return {
     host: `127.0.0.1:${port}`,
-    signJwt(claims: object): string {
-      const signed = [{ alg: 'RS256', kid: KEY_ID }, claims]
-        .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
-        .join('.');
-      return `${signed}.${sign('sha256', Buffer.from(signed), privateKey).toString('base64url')}`;
-    },
+    signJwt: (claims: object) => signJwt({ alg: 'RS256', kid: KEY_ID }, claims, privateKey),
   };
 }

@@ -1,14 +1,14 @@
 /** Vault's built-in Kerberos login, with MIT's KDC, OpenLDAP for the groups, and Vault's CLI as the client. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { runCli } from '../../../../tools/cluster/cli.ts';
+import type { Cleanup } from '../../../../tools/cluster/builder.ts';
+import { expectExit, runCli } from '../../../../tools/cluster/cli.ts';
 import { Daemon } from '../../../../tools/cluster/daemon.ts';
 import { freePort } from '../../../../tools/cluster/ports.ts';
 import { insist } from '../../../../tools/cluster/site.ts';
+import { Workspace } from '../../../../tools/cluster/workspace.ts';
 import { must, needKerberos, needPlugin, needVault } from '../../../../tools/need.ts';
-import type { Cleanup } from '../../../acceptance/site.ts';
 import { startOpenLdap } from '../../ldap/servers.ts';
 import type { SetUp } from '../migrant.ts';
 import { migratingLogin } from './login.ts';
@@ -45,8 +45,7 @@ export const kerberos: SetUp = async (t, vault, directory) => {
   ];
   const login = await migratingLogin(vault, async ({ node }) => {
     const client = { program: 'vault', bin: dirname(needVault()), env: node.clientEnv() } as const;
-    const { status, stdout, stderr } = await runCli(command, client);
-    assert.equal(status, 0, stderr);
+    const { stdout } = expectExit(await runCli(command, client));
     const challenge = await node.call('GET', 'auth/kerberos/login');
     assert.deepEqual([challenge.status, challenge.headers['www-authenticate']], [401, 'Negotiate']);
     return JSON.parse(stdout).auth;
@@ -56,7 +55,8 @@ export const kerberos: SetUp = async (t, vault, directory) => {
 
 /** One keytab has the keys of the user and the service. */
 async function startKdc(t: Cleanup) {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-kdc-'));
+  const workspace = new Workspace(t, 'kdc');
+  const { folder } = workspace;
   const [settings, keytab] = [join(folder, 'krb5.conf'), join(folder, 'keytab')];
   const address = `127.0.0.1:${await freePort()}`;
   writeFileSync(
@@ -83,8 +83,7 @@ kdc = STDERR
     `KRB5_KDC_PROFILE=${settings}`,
     join(needKerberos(), 'sbin', name),
   ];
-  const kdc = new Daemon(t, ['env', ...tool('krb5kdc'), '-n']);
-  t.after(async () => rmSync(folder, { recursive: true, force: true }));
+  const kdc = new Daemon(workspace, ['env', ...tool('krb5kdc'), '-n']);
   must('env', [...tool('kdb5_util'), 'create', '-s', '-P', 'master']);
   for (const principal of [USER, SERVICE]) {
     // The plugin refuses a ticket with MIT's authorization data.

@@ -7,8 +7,7 @@ import type { Migrant } from '../migrant.ts';
 export async function migratingLogin(vault: Site, logIn: (site: Site) => Promise<AnyJson>): Promise<Migrant> {
   const first = await logIn(vault);
   assert.deepEqual(first.policies, ['app', 'default']);
-  const lookUp = async (site: Site, token: string) =>
-    (await site.call('GET', 'auth/token/lookup-self', undefined, { token })).status;
+  const lookUp = (site: Site, token: string) => site.statusOf('auth/token/lookup-self', token);
   return {
     async use(site) {
       const auth = await logIn(site);

@@ -1,5 +1,5 @@
 /** Which tests keep their single node under `HOLDFAST_TEST_SHAPE=production`. */
-import type { Cleanup, SiteOptions } from './site.ts';
+import type { Cleanup, SiteOptions } from '../builder.ts';
 
 /** Every other option asks for its own storage, seal, listener, address or process. */
 const SUPPORTED: readonly string[] = ['shares', 'threshold', 'extraConfig'];
