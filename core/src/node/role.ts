@@ -7,9 +7,7 @@ import type { Outside } from '../base/outside.ts';
 import { detachCopy } from '../replication/performance/restore.ts';
 import { type ActiveScope, enterActive } from '../requests/kernel/active-scope.ts';
 import { ExternalCallTracker } from '../requests/kernel/bulkheads/outside-calls.ts';
-import { type Core, roleState, tokenDeps } from '../requests/kernel/core.ts';
-import { mountDeps } from '../requests/kernel/mounts/deps.ts';
-import { jobCluster } from '../requests/kernel/mounts/messages.ts';
+import { type Core, roleState } from '../requests/kernel/core.ts';
 import { hostingOf } from '../requests/kernel/plugins/hosting.ts';
 import { Supervisor } from '../requests/kernel/plugins/supervisor.ts';
 import type { RateLimits } from '../requests/kernel/quotas/rate-limits.ts';
@@ -61,7 +59,13 @@ export async function startRole(deps: RoleDeps): Promise<Role> {
     core.leaseQuotas.start();
     await storeVersion(core);
     if (core.barrier.ledger.features().includes('plugins')) await calls.recordUncleanStop();
-    started.scope = startJobs(deps, started.serving, calls);
+    started.scope = enterActive({
+      core,
+      outside: deps.outside,
+      mounts: started.serving.mounts,
+      mayWrite: () => core.replication.guard.mayAct() && !calls.isStopping,
+      reviewStranded: (signal) => reviewNewSets(core, signal),
+    });
     if (deps.runsBackups) await core.backups.start();
     await roles.start();
     return { kind: 'active', serving: started.serving, scope: started.scope, calls };
@@ -129,30 +133,5 @@ async function startServing(
     }),
     reachStore: (own, coverage) => keys.awaiting(own, coverage),
     areKeysReplicated: () => keys.areReplicated(),
-  });
-}
-
-function startJobs(
-  { core, outside }: RoleDeps,
-  { mounts }: ServingScope,
-  calls: ExternalCallTracker,
-): ActiveScope {
-  const { env, store, barrier, backends, replication } = core;
-  return enterActive({
-    env,
-    store,
-    barrier,
-    mounts,
-    outside,
-    sharesCredentials: core.config.sharesCredentials,
-    tokens: tokenDeps(core),
-    maxLeaseTtlMs: core.config.maxLeaseTtlMs,
-    backends,
-    mayWrite: () => replication.guard.mayAct() && !calls.isStopping,
-    copy: replication.copyState,
-    cluster: jobCluster(core),
-    awaitsRelease: (tx, uuid) => core.replication.performance.awaitsRelease(tx, uuid),
-    mountDeps: () => mountDeps(core),
-    reviewStranded: (signal) => reviewNewSets(core, signal),
   });
 }

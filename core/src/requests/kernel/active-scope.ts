@@ -8,8 +8,9 @@ import { endLocks } from '../../backends/auth/lockout/locks.ts';
 import { gaugeOnCallExpiry, ON_CALL_GAUGES } from '../../backends/auth/token/on-call-expiry.ts';
 import { Arrivals, Backlog } from '../../base/backlog.ts';
 import { intervalAfter } from '../../base/budget.ts';
-import type { Env, Signal } from '../../base/env.ts';
+import type { Signal } from '../../base/env.ts';
 import { Jobs } from '../../base/jobs.ts';
+import type { Outside } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
 import { Wakeup } from '../../base/wakeup.ts';
 import { createExpiry, EXPIRY_INTERVAL_MS } from '../../model/leases/expiry.ts';
@@ -19,44 +20,31 @@ import { createPostdatedExpiry } from '../../model/leases/postdated.ts';
 import { retryRevocations } from '../../model/leases/retry.ts';
 import { createSecretRevoker } from '../../model/leases/secret-revoker.ts';
 import { gaugeSecrets, gaugeUsage, LabelledGauges } from '../../model/leases/usage.ts';
-import type { Backend } from '../../model/logical/backend.ts';
 import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
 import { PLUGINS_PREFIX } from '../../model/mounts/external-plugins.ts';
-import type { MountDeps } from '../../model/mounts/lifecycle.ts';
 import { parseMountPrefix } from '../../model/mounts/mount.ts';
 import { expireTombstones } from '../../model/mounts/tombstones.ts';
-import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { BATCH_KEYS_CHECK_MS, expireBatchKeys } from '../../model/tokens/imported/batch-keys.ts';
 import { CUBBYHOLE_PREFIX, LEASE_PREFIX } from '../../model/tokens/keys.ts';
-import type { CopyState } from '../../replication/dr/copy-state.ts';
-import type { BarrierControl } from '../../storage/barrier/barrier.ts';
-import type { ReadTx, Store } from '../../storage/barrier/store.ts';
 import { ROTATION_CHECK_MS, rotateWhenDue } from '../../storage/seal/rotation.ts';
 import { promisedUntil, revokeSecret } from './bulkheads/lease-runner.ts';
+import { type Core, tokenDeps } from './core.ts';
+import { mountDeps } from './mounts/deps.ts';
 import type { MountInstances } from './mounts/instances.ts';
-import { DORMANT_MS, type JobCluster, runRound } from './mounts/jobs.ts';
+import { DORMANT_MS, runRound } from './mounts/jobs.ts';
+import { jobCluster } from './mounts/messages.ts';
 import { migrateMounts } from './mounts/migration.ts';
 import { deleteNamespaces } from './namespaces/deletion.ts';
-import type { OutsideDeps } from './namespaces/outside.ts';
 
-export type ActiveDeps = OutsideDeps & {
-  readonly env: Env;
-  readonly store: Store;
-  readonly barrier: BarrierControl;
+export type ActiveDeps = {
+  readonly core: Core;
+  readonly outside: Outside;
   /** The mount instances. An instance's jobs are aborted when the instance ends. */
   readonly mounts: MountInstances;
-  readonly tokens: TokenDeps;
-  readonly maxLeaseTtlMs: number;
-  readonly backends: readonly Backend[];
   /** False while the write lease has lapsed, and during a planned stop. */
   readonly mayWrite: () => boolean;
-  readonly copy?: CopyState;
-  readonly cluster: JobCluster;
-  /** Whether a performance secondary may still need the data of a disabled mount. */
-  readonly awaitsRelease: (tx: ReadTx, uuid: string) => Promise<boolean>;
-  readonly mountDeps: () => MountDeps;
   /** One round of the review of stranded sets. Returns the pause before the next, ms. */
-  readonly reviewStranded?: ((signal: Signal) => Promise<number>) | undefined;
+  readonly reviewStranded: (signal: Signal) => Promise<number>;
 };
 
 /** A handle on the running background jobs of the active role. */
@@ -90,8 +78,11 @@ const TOMBSTONE_DELAY_MS = 3_600_000;
 const RETRY_MS = 5000;
 
 /** Starts the background jobs of the active node. */
-export function enterActive(deps: ActiveDeps): ActiveScope {
-  const { env, store, barrier, mounts, tokens, backends } = deps;
+export function enterActive({ core, outside, mounts, mayWrite, reviewStranded }: ActiveDeps): ActiveScope {
+  const { env, store, barrier, backends, config, replication } = core;
+  const { copyState: copy, performance } = replication;
+  const tokens = tokenDeps(core);
+  const deps = { env, store, backends, mounts, mayWrite };
   const scope = createScope();
   const jobs = new Jobs(env, undefined, scope);
   const job = (name: string, run: (signal: Signal) => Promise<number>, wakeup?: Wakeup) =>
@@ -99,7 +90,7 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   // A leased job runs only while this primary holds its write lease. A promoted cluster may have renewed a lease or rotated a
   // password, and a partitioned primary must not undo that.
   const leasedJob: typeof job = (what, step, wakeup) =>
-    job(what, (signal) => (deps.mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeup);
+    job(what, (signal) => (mayWrite() ? step(signal) : Promise.resolve(EXPIRY_INTERVAL_MS)), wakeup);
   const arrivals = new Arrivals(env.timers);
   const unwatch = barrier.ledger.onCreate(
     (key) => key.startsWith(LEASE_PREFIX) || key.startsWith(CUBBYHOLE_PREFIX) || isSecretIdExpiryKey(key),
@@ -113,13 +104,13 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
     promisedUntil: (lease) => promisedUntil(deps, lease),
     run: (task) =>
       scope.run(
-        (signal) => task(() => signal.aborted || !deps.mayWrite()),
+        (signal) => task(() => signal.aborted || !mayWrite()),
         (failure) => env.log.write('warn', 'revoking a secret failed; retrying', { reason: String(failure) }),
       ),
   });
   // Leases may have waited for this plugin. A performance secondary learns of it only from the commit.
   const unwatchCatalog =
-    deps.outside.plugins &&
+    outside.plugins &&
     barrier.ledger.onChange((keys) => {
       if (!keys.some((key) => key.startsWith(PLUGINS_PREFIX))) return;
       scope.run(
@@ -134,19 +125,21 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   leasedJob('expiry of postdated leases', createPostdatedExpiry(store, tokens, revoker));
   if (barrier.ledger.features().includes('local-imported-tokens')) {
     leasedJob('expiry of imported batch tokens', async () => {
-      await store.transact((tx) => expireBatchKeys(tx, env, deps.maxLeaseTtlMs));
+      await store.transact((tx) => expireBatchKeys(tx, env, config.maxLeaseTtlMs));
       return BATCH_KEYS_CHECK_MS;
     });
   }
-  if (deps.reviewStranded !== undefined) leasedJob('review of stranded sets', deps.reviewStranded);
+  leasedJob('review of stranded sets', reviewStranded);
   leasedJob('ending lockouts', async () => ((await endLocks(store, env)) > 0 ? 0 : LOCKOUT_INTERVAL_MS));
   job('migration of cluster-local data', async (signal) =>
     (await migrateMounts(deps, signal)) ? DORMANT_MS : EXPIRY_INTERVAL_MS,
   );
-  const jobDeps = { ...deps, scope, arrivals, activeSince: env.clock.now() };
+  const { sharesCredentials } = config;
+  const [cluster, activeSince] = [jobCluster(core), env.clock.now()];
+  const jobDeps = { ...deps, outside, sharesCredentials, copy, cluster, scope, arrivals, activeSince };
   for (const backend of backends) {
     for (const backendJob of backend.jobs ?? []) {
-      if (backendJob.needsPlugins && deps.outside.plugins === undefined) continue;
+      if (backendJob.needsPlugins && outside.plugins === undefined) continue;
       const wakeup = new Wakeup(env.timers);
       mounts.addWakeup(backend.name, wakeup);
       const round = async (signal: Signal) => {
@@ -181,9 +174,9 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
   counting('reading the expiry of the on-call token', () => gaugeOnCallExpiry(store, tokens));
   job('deletion of removed mounts', async (signal) => {
     await mounts.sweep();
-    if (!deps.mayWrite()) return DELETION_INTERVAL_MS;
-    await deps.copy?.forgetDisabled();
-    if (!deps.cluster.isPartial()) await deleteNamespaces(store, deps.mountDeps(), signal);
+    if (!mayWrite()) return DELETION_INTERVAL_MS;
+    await copy.forgetDisabled();
+    if (!performance.isPartial()) await deleteNamespaces(store, mountDeps(core), signal);
     await deleteRemovedMounts(
       store,
       signal,
@@ -191,10 +184,10 @@ export function enterActive(deps: ActiveDeps): ActiveScope {
         const { uuid } = parseMountPrefix(storage);
         // A call that is still running may return a secret, which its plugin then has to revoke.
         if (mounts.plugins.status(uuid).length > 0) return true;
-        if (await deps.awaitsRelease(tx, uuid)) return true;
-        return deps.mountDeps().isStaged?.(uuid) || needsStorage(tx, storage, path);
+        if (await performance.awaitsRelease(tx, uuid)) return true;
+        return mountDeps(core).isStaged?.(uuid) || needsStorage(tx, storage, path);
       },
-      deps.env.clock.now(),
+      env.clock.now(),
     );
     return DELETION_INTERVAL_MS;
   });
