@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
-import type { Json } from '../model/logical/request.ts';
 import { stage } from '../testing/stage.ts';
 
 const POLICY = { policy: 'path "kv/*" { capabilities = ["read"] }' };
@@ -21,12 +20,7 @@ const LATER: readonly (readonly [OperationName, string, readonly string[]])[] = 
 ];
 
 async function serverAt(apiLevel: string) {
-  const { call } = await stage({ config: { apiLevel } });
-  const must = async (operation: OperationName, path: string, body: Json = {}) => {
-    const { status, json } = await call(operation, path, body);
-    assert.ok(status < 300, `${path}: ${JSON.stringify(json)}`);
-    return json;
-  };
+  const { must } = await stage({ config: { apiLevel } });
   for (const [path, type] of Object.entries({ kv: 'kv-v2', pki: 'pki', transit: 'transit' }))
     await must('update', `sys/mounts/${path}`, { type });
   await must('update', 'sys/policies/acl/plain', POLICY);

@@ -11,9 +11,9 @@ import {
   type Endpoint,
   type Field,
   type NodeState,
+  type OperationDeclaration,
   type OperationName,
 } from '@holdfast/api';
-import { tokenRoutes } from '../backends/auth/token/routes.ts';
 import { BACKENDS } from '../backends/backends.ts';
 import { text } from '../base/bytes.ts';
 import { Refusal } from '../base/refusal.ts';
@@ -27,7 +27,7 @@ import type { Core } from '../requests/kernel/core.ts';
 import { createPipeline } from '../requests/kernel/main-thread.ts';
 import { Gate } from '../requests/kernel/routing/gate.ts';
 import { createRouter } from '../requests/kernel/routing/path-router.ts';
-import { systemNode } from '../requests/system/testing/system-node.ts';
+import { type SystemNode, systemNode } from '../requests/system/testing/system-node.ts';
 
 const STATES: readonly NodeState[] = [
   'uninitialized',
@@ -108,7 +108,7 @@ function bodyOf(endpoint: Endpoint): Json {
 type Outcome = 'reached' | `${number} ${string}`;
 
 /** The real pipeline of `node` over probes. */
-function probe(node: Awaited<ReturnType<typeof systemNode>>) {
+function probe(node: SystemNode) {
   const replication: Partial<Core['replication']> = {
     ...node.core.replication,
     async authorizeDrOperation(token) {
@@ -257,7 +257,7 @@ function expected(endpoint: Endpoint, operation: OperationName, caller: Caller, 
 }
 
 async function openNode() {
-  const node = await systemNode({}, tokenRoutes);
+  const node = await systemNode();
   node.core.replication.fencedText = () => fencedText(undefined);
   const { rootToken } = await node.open();
   for (const { path, ...body } of MOUNTED) {
@@ -282,14 +282,11 @@ test('every caller reaches what the declarations allow in every state, and nothi
   const sealed = await openNode();
   await sealed.node.barrier.seal();
   const ask = { open: probe(node), fresh: probe(fresh), sealed: probe(sealed.node) };
-  const made = await node.ask('update', 'auth/token/create', {
-    token: rootToken,
-    body: { policies: ['default'] },
-  });
-  const plain = (made.body as { auth: { client_token: string } }).auth.client_token;
+  const body = { policies: ['default'] };
+  const made = await node.ask('update', 'auth/token/create', { token: rootToken, body });
   const fixed: { readonly [caller in Caller]?: string } = {
     wrong: 'hvs.CAESIJxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx',
-    default: plain,
+    default: made.body.auth.client_token,
     root: rootToken,
     'dr-operation': OPERATION_TOKEN,
   };
@@ -333,13 +330,19 @@ test('an undeclared operation reaches no handler, and only authorized callers ar
   }
 });
 
-/** Lists the operations with these kinds of access as `operation path`, with their states if any is not `active`. */
-function listed(...accesses: readonly string[]): readonly string[] {
-  return [...declaredOperations()]
-    .map(([endpoint, operation]) => [endpoint, operation, endpoint.operations[operation]] as const)
-    .filter(([, , declaration]) => declaration !== undefined && accesses.includes(declaration.access))
-    .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`)
+/** Lists the operations with such a declaration as `operation path`. */
+function declaredAs(matches: (declaration: OperationDeclaration) => boolean): readonly string[] {
+  return HANDLERS.routes
+    .flatMap(({ endpoint: { backend, path, operations } }) =>
+      Object.entries(operations)
+        .filter(([, declaration]) => matches(declaration))
+        .map(([operation]) => `${operation} ${mountOf(backend)}${path}`),
+    )
     .sort();
+}
+
+function listed(...accesses: readonly string[]): readonly string[] {
+  return declaredAs(({ access }) => accesses.includes(access));
 }
 
 /** Those of PKI, without the paths that repeat one for an issuer, a role, an encoding or another kind of CRL. */
@@ -659,30 +662,23 @@ test('the endpoints that require a DR operation token are exactly these', () => 
 });
 
 test('the endpoints that a fenced cluster opens to a DR operation token besides its own tokens are exactly these', () => {
-  const found = [...declaredOperations()]
-    .filter(([endpoint, operation]) => endpoint.operations[operation]?.onFenced === 'dr-operation')
-    .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
-  assert.deepEqual(found.sort(), [
+  const found = declaredAs(({ onFenced }) => onFenced === 'dr-operation');
+  assert.deepEqual(found, [
     'update sys/replication/dr/primary/demote',
     'update sys/replication/dr/primary/disable',
   ]);
 });
 
 test('the endpoints that need a token only on a cluster that serves are exactly these', () => {
-  const found = [...declaredOperations()]
-    .filter(([endpoint, operation]) => {
-      const { onDrSecondary, onFenced } = endpoint.operations[operation] ?? {};
-      return [onDrSecondary, onFenced].includes('unauthenticated');
-    })
-    .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
+  const found = declaredAs(({ onDrSecondary, onFenced }) =>
+    [onDrSecondary, onFenced].includes('unauthenticated'),
+  );
   assert.deepEqual(found, ['read sys/replication/dr/auto-failover']);
 });
 
 test('the endpoints that a DR secondary opens to a DR operation token alone are exactly these', () => {
-  const found = [...declaredOperations()]
-    .filter(([endpoint, operation]) => endpoint.operations[operation]?.onDrSecondary === 'dr-operation')
-    .map(([endpoint, operation]) => `${operation} ${mountOf(endpoint.backend)}${endpoint.path}`);
-  assert.deepEqual(found.sort(), [
+  const found = declaredAs(({ onDrSecondary }) => onDrSecondary === 'dr-operation');
+  assert.deepEqual(found, [
     'read sys/replication/dr/backup/status',
     'read sys/replication/dr/drill/record/{id}',
     'read sys/replication/dr/drill/status',

@@ -114,10 +114,7 @@ async function withHeldRequests() {
   await world.env.clock.advance(500);
   const held = Promise.all(Array.from({ length: 5 }, send));
   await untilIdle();
-  const leases = async () => {
-    const { data } = (await world.call('list', 'a/sys/leases/lookup/db/creds/hung')).json;
-    return (data as { keys: string[] }).keys.length;
-  };
+  const leases = async () => (await world.must('list', 'a/sys/leases/lookup/db/creds/hung')).data.keys.length;
   return { ...world, send, leases, statuses: async () => [...new Set(await held)] };
 }
 

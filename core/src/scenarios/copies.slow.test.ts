@@ -5,6 +5,7 @@ import { utf8 } from '../base/bytes.ts';
 import { unreachableOutside } from '../base/testing/outside.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
+import { storingEdge } from '../testing/backup-edge.ts';
 import { firstSet } from '../testing/put-back.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 import { witnessedPair } from '../testing/witnessed-pair.ts';
@@ -435,26 +436,7 @@ for (const end of ['replaces the source', 'disables the mount'] as const)
 test("a copy neither writes nor prunes the original's backups, but takes its own elsewhere", async () => {
   const sites = new Sites();
   const folders = new Map<string, Map<string, number>>();
-  const unused = () => assert.fail('unused');
-  sites.backupEdge = {
-    ...{ suggestedDirectory: '', unpack: unused, scratch: unused, scratchFile: unused, readRequest: unused },
-    async destination({ path_prefix }) {
-      const files = folders.getOrInsert(path_prefix, new Map());
-      return {
-        list: async (prefix) =>
-          [...files].flatMap(([name, bytes]) => (name.startsWith(prefix) ? { name, bytes } : [])),
-        put: async (name, { length }) => void files.set(name, length),
-        delete: async (name) => void files.delete(name),
-        async *get({ bytes }) {
-          yield new Uint8Array(bytes);
-        },
-      };
-    },
-    async pack({ state }) {
-      const bytes = await Array.fromAsync(state);
-      return { bytes, length: bytes.length, discard: async () => undefined };
-    },
-  };
+  sites.backupEdge = storingEdge((prefix) => folders.getOrInsert(prefix, new Map()));
   const configure = (site: Site, name: string, path_prefix: string) =>
     sites.settle(
       site.send('update', `${DR}/backup/config/${name}`, {

@@ -4,11 +4,10 @@ import { type TestContext, test } from 'node:test';
 import { EXPORT_SILENCE_MS, type ExportStatus } from '@holdfast/api/export-status';
 import { putLock } from '../backends/auth/lockout/locks.ts';
 import { toHex, utf8 } from '../base/bytes.ts';
-import { memoryFile } from '../convert/source/testing/vault.ts';
 import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import type { ArchiveFile } from '../storage/archive/archive.ts';
-import { memoryEngine } from '../storage/engine/memory.ts';
+import { scratchEdge } from '../testing/backup-edge.ts';
 import { emptyVault, TARGET_PLUGINS } from '../testing/convert/exported.ts';
 import { TestSource } from '../testing/convert/source.ts';
 import { type Answer, DR, type Site, Sites } from '../testing/sites.ts';
@@ -20,20 +19,7 @@ async function pair(t: TestContext) {
   const sites = new Sites();
   const { clock } = sites.env;
   const state = { scratches: 0, file: undefined as ArchiveFile | undefined };
-  const unused = () => assert.fail('an export does not use it');
-  const counted = <T>(scratch: T) => {
-    state.scratches += 1;
-    return { ...scratch, discard: async () => void state.scratches-- };
-  };
-  sites.backupEdge = {
-    suggestedDirectory: '',
-    destination: unused,
-    pack: unused,
-    readRequest: unused,
-    unpack: () => state.file ?? assert.fail(),
-    scratchFile: () => memoryFile().then(counted),
-    scratch: async () => counted({ engine: memoryEngine() }),
-  };
+  sites.backupEdge = { ...scratchEdge(state), unpack: () => state.file ?? assert.fail() };
   const { a, b } = await Sites.pair({}, sites);
   t.after(() => Promise.all([a.vault.close(), b.vault.close()]));
   await a.write('kv/data/app', SECRET);

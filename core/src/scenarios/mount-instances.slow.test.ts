@@ -50,11 +50,7 @@ async function counterVault(step: (job: JobContext) => Promise<void> = async () 
   };
   const staged = await stage({ backends: [backend] });
   const { core } = staged.vault;
-  async function must(...request: Parameters<typeof staged.call>) {
-    const { status, json } = await staged.call(...request);
-    assert.ok(status < 300, `${request[1]}: ${JSON.stringify(json)}`);
-    return json;
-  }
+  const { must } = staged;
   async function entryAt(path: string) {
     return (await core.store.read((tx) => findMount(tx, path)))?.mount ?? assert.fail(`no mount at ${path}`);
   }
@@ -62,10 +58,9 @@ async function counterVault(step: (job: JobContext) => Promise<void> = async () 
   return {
     ...staged,
     core,
-    must,
     entryAt,
     instanceAt: async (path: string) => core.mounts.of(await entryAt(path)),
-    count: async (path: string) => ((await must('read', `${path}/next`))['data'] as { count: number }).count,
+    count: async (path: string) => (await must('read', `${path}/next`)).data.count,
     async sealAndUnseal() {
       await must('update', 'sys/seal');
       await must('update', 'sys/unseal', { key: staged.known.key });

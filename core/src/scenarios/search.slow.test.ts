@@ -18,16 +18,13 @@ async function filled() {
     );
     await call('update', 'sys/policies/acl/p', { policy: lines.join('\n') });
     const { json } = await call('update', 'auth/token/create', { policies: ['p'], ...more });
-    return String((json['auth'] as Json)['client_token']);
+    return json.auth.client_token;
   };
   const ask = (fields: Json, token = known.token) => callAs(token, 'read', 'sys/search', fields);
   const search = async (fields: Json, token?: string): Promise<readonly string[]> => {
-    const { matches, next } = (await ask(fields, token)).json['data'] as {
-      matches: Match[];
-      next: string | null;
-    };
+    const { matches, next } = (await ask(fields, token)).json.data;
     const later = next === null ? [] : await search({ ...fields, after: next }, token);
-    return [...matches.map(({ mount, path }) => mount + path), ...later];
+    return [...matches.map(({ mount, path }: Match) => mount + path), ...later];
   };
   return { write, tokenWith, ask, search };
 }

@@ -6,7 +6,6 @@ import { accountServer, accountsBackend, type Behaviour } from '../backends/engi
 import { untilIdle } from '../base/testing/env.ts';
 import type { SecretLease } from '../model/leases/lease.ts';
 import { irrevocableLeases } from '../model/leases/list.ts';
-import type { Json } from '../model/logical/request.ts';
 import { leaseKey } from '../model/tokens/keys.ts';
 import { EXTERNAL_CALL_MS_MAX } from '../requests/kernel/bulkheads/external-runner.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
@@ -24,8 +23,7 @@ async function world(config: Partial<CoreConfig> = {}) {
   assert.equal((await staged.call('update', 'sys/mounts/accounts', { type: 'accounts' })).status, 204);
   const make = async () => {
     const { status, json } = await staged.call('read', 'accounts/creds/app');
-    const { user } = (json['data'] ?? {}) as { readonly user?: string };
-    return { status, json, user: user ?? '', lease: String(json['lease_id']) };
+    return { status, json, user: json.data?.user ?? '', lease: String(json.lease_id) };
   };
   const behave = (behaviour: Behaviour, only?: string) => {
     server.behave = (verb) => (only === undefined || only === verb ? behaviour : 'obeys');
@@ -33,10 +31,8 @@ async function world(config: Partial<CoreConfig> = {}) {
   const turns = async (count = 50) => {
     for (let n = 0; n < count; n++) await untilIdle();
   };
-  const leases = async () => {
-    const listed = await staged.call('list', 'sys/leases/lookup/accounts/creds/app');
-    return ((listed.json['data'] ?? {}) as { readonly keys?: readonly string[] }).keys ?? [];
-  };
+  const leases = async () =>
+    (await staged.call('list', 'sys/leases/lookup/accounts/creds/app')).json.data?.keys ?? [];
   return { ...staged, disk, server, make, behave, turns, leases };
 }
 
@@ -65,7 +61,7 @@ test('a waiting revocation drops the account before it answers, or says why not 
     json: { errors: ['failed to revoke lease: the account server answers with 500'] },
   });
   assert.equal((await leases()).length, 1);
-  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json['data'] as Json;
+  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json.data;
   assert.equal(shown['revoke_error'], 'the account server answers with 500');
   behave('obeys');
   const done = await call('update', 'sys/leases/revoke', { lease_id: lease, sync: true });
@@ -77,7 +73,7 @@ test('a lease shows why the revocation of its prefix failed, before the next att
   const { lease } = await make();
   behave('refuses');
   assert.equal((await call('update', 'sys/leases/revoke-prefix/accounts')).status, 400);
-  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json['data'] as Json;
+  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json.data;
   assert.equal(shown['revoke_error'], 'the account server answers with 500');
 });
 
@@ -145,7 +141,7 @@ test('an unreachable server is retried, its leases say so, and an operator can f
   const { lease } = await make();
   behave('refuses');
   await env.clock.advance(62_000);
-  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json['data'] as Json;
+  const shown = (await call('update', 'sys/leases/lookup', { lease_id: lease })).json.data;
   assert.equal(shown['revoke_error'], 'the account server answers with 500');
   await env.clock.advance(3_600_000);
   const given = await vault.core.store.read((tx) => irrevocableLeases(tx, 10));
@@ -161,17 +157,13 @@ test('a dead server delays neither other engines nor token expiry', async () => 
   const { env, server, call, make, behave } = await world();
   await call('update', 'sys/mounts/other', { type: 'accounts' });
   for (let n = 0; n < 20; n++) await make();
-  const other = (await call('read', 'other/creds/app')).json['data'] as { readonly user: string };
-  const token = (await call('update', 'auth/token/create', { ttl: '61s', policies: ['default'] })).json[
-    'auth'
-  ];
-  const { accessor } = token as { readonly accessor: string };
+  const other = (await call('read', 'other/creds/app')).json.data;
+  const { accessor } = (await call('update', 'auth/token/create', { ttl: '61s', policies: ['default'] })).json
+    .auth;
   server.behave = (verb, user) => (verb === 'drop' && user !== other.user ? 'hangs' : 'obeys');
   await env.clock.advance(63_000);
   assert.equal(server.accounts.has(other.user), false);
-  const accessors = (await call('list', 'auth/token/accessors')).json['data'] as {
-    readonly keys: readonly string[];
-  };
+  const accessors = (await call('list', 'auth/token/accessors')).json.data;
   assert.equal(accessors.keys.includes(accessor), false);
   assert.equal(server.accounts.size, 20);
   behave('obeys');

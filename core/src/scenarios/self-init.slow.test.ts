@@ -10,6 +10,7 @@ import { evaluate } from '../node/self-init/values.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
 import { markFinished, markUnfinished } from '../storage/seal/self-init-marker.ts';
+import { storingEdge } from '../testing/backup-edge.ts';
 import { SealedSites } from '../testing/sealed-sites.ts';
 import { DR, PERFORMANCE, type Site } from '../testing/sites.ts';
 
@@ -98,22 +99,7 @@ test('the first recovery keys need sudo in the root namespace, also after a fail
 test('snapshots are refused and backups wait until the self-initialization has finished', async () => {
   const sites = new SealedSites();
   const files = new Map<string, number>();
-  const unused = () => assert.fail('unused');
-  sites.backupEdge = {
-    ...{ suggestedDirectory: '', unpack: unused, scratch: unused, scratchFile: unused, readRequest: unused },
-    destination: async () => ({
-      list: async () => [...files].map(([name, bytes]) => ({ name, bytes })),
-      put: async (name, { length }) => void files.set(name, length),
-      delete: async (name) => void files.delete(name),
-      async *get({ bytes }) {
-        yield new Uint8Array(bytes);
-      },
-    }),
-    async pack({ state }) {
-      const bytes = await Array.fromAsync(state);
-      return { bytes, length: bytes.length, discard: async () => undefined };
-    },
-  };
+  sites.backupEdge = storingEdge(() => files);
   const { a, finish } = await unfinished(sites);
   await a.write(`${DR}/backup/config/main`, {
     storage_type: 'local',

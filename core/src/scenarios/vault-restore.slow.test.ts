@@ -5,15 +5,15 @@ import { CONVERSION_PATH, type ConversionStatus } from '@holdfast/api/conversion
 import { type Bytes, toHex } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { testEnv } from '../base/testing/env.ts';
-import { memoryFile, TestVault } from '../convert/source/testing/vault.ts';
+import { TestVault } from '../convert/source/testing/vault.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { createRootToken } from '../model/tokens/create.ts';
 import { tokenDeps } from '../requests/kernel/core.ts';
 import type { ArchiveFile } from '../storage/archive/archive.ts';
 import { NoFreeSpace } from '../storage/engine/engine.ts';
-import { memoryEngine } from '../storage/engine/memory.ts';
 import type { KeyWrapper } from '../storage/seal/key-wrapper.ts';
 import { sealsOf, TestKeyService } from '../storage/seal/testing/key-service.ts';
+import { scratchEdge } from '../testing/backup-edge.ts';
 import { TestSource } from '../testing/convert/source.ts';
 import { type Answered, type Node, SeveralNodes } from '../testing/several-nodes.ts';
 
@@ -106,19 +106,10 @@ async function clusterOf(
   ...wrappers: readonly KeyWrapper[]
 ): Promise<Cluster> {
   const cluster = new Cluster({ seals: () => sealsOf(...wrappers), config: { performanceStandby: true } });
-  const unused = () => assert.fail('a restore does not use it');
-  const counted = <T>(scratch: T) => {
-    cluster.scratches += 1;
-    return { ...scratch, discard: async () => void cluster.scratches-- };
-  };
+  const edge = scratchEdge(cluster);
   cluster.backupEdge = {
-    suggestedDirectory: '',
-    destination: unused,
-    pack: unused,
-    unpack: unused,
-    readRequest: unused,
-    scratchFile: () => memoryFile().then(counted),
-    scratch: () => cluster.beforeConversion().then(() => counted({ engine: memoryEngine() })),
+    ...edge,
+    scratch: (bytes) => cluster.beforeConversion().then(() => edge.scratch(bytes)),
   };
   t.after(() => cluster.close());
   await cluster.begin(count);

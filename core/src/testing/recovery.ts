@@ -9,6 +9,7 @@ import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
+import { NO_BACKUP_EDGE } from './backup-edge.ts';
 import { Regions } from './regions.ts';
 import type { Answer, Site } from './sites.ts';
 import { openStore } from './stores.ts';
@@ -18,15 +19,9 @@ const RECOVER = 'sys/recovery/recover';
 /** The options of a recovery that undoes all that it can. */
 export const UNDO_ALL: Json = { missing_only: false, revive_credentials: true };
 
-const noFiles = () => assert.fail('these sites have no backup files');
-
 export class RecoveryWorld extends Regions {
   override backupEdge: BackupEdge = {
-    suggestedDirectory: '',
-    destination: noFiles,
-    pack: noFiles,
-    unpack: noFiles,
-    readRequest: noFiles,
+    ...NO_BACKUP_EDGE,
     scratchFile: memoryFile,
     scratch: async () => ({
       engine: await openStore('rows', this.env, new VolumeDisk()),

@@ -4,10 +4,8 @@ import type { OperationName } from '@holdfast/api';
 import { text } from '../base/bytes.ts';
 import { Fault } from '../base/refusal.ts';
 import { type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
-import { unreachableOutside } from '../base/testing/outside.ts';
 import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
-import { HANDLERS } from '../node/handlers.ts';
 import { createVault, type NodeVault } from '../node/vault.ts';
 import type { Core } from '../requests/kernel/core.ts';
 import { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
@@ -15,7 +13,7 @@ import { openFolderEngine } from '../storage/ledger/folder/testing/store.ts';
 import { openLedger } from '../storage/ledger/open.ts';
 import type { KeyWrapper, SealSettings } from '../storage/seal/key-wrapper.ts';
 import { sealsOf, TestKeyService } from '../storage/seal/testing/key-service.ts';
-import { configOf } from './stage.ts';
+import { configOf, NO_EDGES } from './stage.ts';
 
 export type Answer = { readonly status: number; readonly json: Json; readonly errors: string };
 
@@ -59,21 +57,14 @@ export class SealedSite {
       if (this.diskFails === 'after-write') await commit(...asked);
       throw new Fault('the disk is full');
     };
-    const absent = () => Promise.reject(new Fault('there is none'));
+
     this.seals = sealsOf(...wrappers);
     this.#vault = await createVault({
+      ...NO_EDGES,
       env,
       ledger: await openLedger(engine, await engine.acquire(), env),
       config: { ...configOf('a'), unauthenticatedAccess: ['generate-root', 'rekey'] },
       seals: () => this.seals,
-      outside: unreachableOutside,
-      handlers: HANDLERS,
-      network: { connect: absent, listen: async () => ({ close: async () => undefined }) },
-      unwrapAtPrimary: absent,
-      openAuditDevice: absent,
-      openLocalRecord: undefined,
-      metrics: () => ({ contentType: 'text/plain', text: '' }),
-      hostInfo: async () => ({}),
     });
     await this.pass(0);
   }
@@ -131,15 +122,14 @@ export class SealedSite {
 
   async send(operation: OperationName, path: string, body: Json = {}): Promise<Answer> {
     assert.ok(this.#vault);
-    const answer = await this.#vault.handle(
-      testRequest({
-        id: `request ${path}`,
-        operation,
-        path,
-        body,
-        token: this.token === '' ? undefined : this.token,
-      }),
-    );
+    const request = testRequest({
+      id: `request ${path}`,
+      operation,
+      path,
+      body,
+      token: this.token || undefined,
+    });
+    const answer = await this.#vault.handle(request);
     const json: Json = answer.body.length === 0 ? {} : JSON.parse(text(answer.body));
     return { status: answer.status, json, errors: [json['errors'] ?? []].flat().join('\n') };
   }

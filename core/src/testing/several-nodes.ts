@@ -10,7 +10,6 @@ import { sameValue, text } from '../base/bytes.ts';
 import type { Env } from '../base/env.ts';
 import { Fault } from '../base/refusal.ts';
 import { envWith, type TestEnv, testEnv, untilIdle } from '../base/testing/env.ts';
-import { unreachableOutside } from '../base/testing/outside.ts';
 import { createClusterNode } from '../cluster/election/cluster-node.ts';
 import { sharedStorage } from '../cluster/election/storage.ts';
 import type { Leaser } from '../cluster/lease/lease.ts';
@@ -19,7 +18,6 @@ import type { AuditDevice } from '../model/audit/device.ts';
 import type { NodeInfo } from '../model/ha/nodes.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
-import { HANDLERS } from '../node/handlers.ts';
 import type { Vault, VaultDeps } from '../node/vault.ts';
 import type { WitnessStore } from '../replication/dr/witness/store.ts';
 import type { UnwrapAtPrimary } from '../replication/link/enroll/unwrap.ts';
@@ -34,7 +32,7 @@ import {
 } from '../storage/engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
 import type { SealSettings } from '../storage/seal/key-wrapper.ts';
-import { configOf } from './stage.ts';
+import { configOf, NO_EDGES } from './stage.ts';
 import { SimulatedWorkers, type WorkersOptions } from './workers.ts';
 
 /** A wait fails if its condition does not hold within this many clock steps. */
@@ -50,11 +48,6 @@ export type Answered = {
 };
 
 type Extra = Partial<Pick<Request, 'headers' | 'query' | 'wrapTtlMs' | 'upload'>>;
-
-const NOBODY: ReplicationNetwork = {
-  connect: () => Promise.reject(new Fault('nobody is there')),
-  listen: async () => ({ close: async () => undefined }),
-};
 
 export class Node {
   readonly name: string;
@@ -73,8 +66,7 @@ export class Node {
   reachesActive = true;
   vault!: Vault;
   workers: SimulatedWorkers | undefined;
-  #still: Promise<void> | undefined;
-  #go: () => void = () => undefined;
+  #pause: PromiseWithResolvers<void> | undefined;
 
   constructor(name: string, { log, metrics }: TestEnv) {
     this.name = name;
@@ -84,24 +76,22 @@ export class Node {
 
   /** Pauses the node: no call that it starts returns until `resume`. */
   pause(): void {
-    this.#still = new Promise((resolve) => {
-      this.#go = resolve;
-    });
+    this.#pause = Promise.withResolvers();
   }
 
   resume(): void {
-    this.#still = undefined;
-    this.#go();
+    this.#pause?.resolve();
+    this.#pause = undefined;
   }
 
   /** Wraps `does` so that it returns only while this node is not paused. */
   through<A extends unknown[], T>(does: (...asked: A) => Promise<T>): (...asked: A) => Promise<T> {
     return async (...asked) => {
-      await this.#still;
+      await this.#pause?.promise;
       try {
         return await does(...asked);
       } finally {
-        await this.#still;
+        await this.#pause?.promise;
       }
     };
   }
@@ -156,8 +146,8 @@ export class SeveralNodes {
     alone = false,
     config = {},
     seals,
-    network = () => NOBODY,
-    unwrapAtPrimary = () => Promise.reject(new Fault('nobody is there')),
+    network = () => NO_EDGES.network,
+    unwrapAtPrimary = NO_EDGES.unwrapAtPrimary,
   }: {
     readonly env?: TestEnv;
     readonly prefix?: string;
@@ -245,7 +235,7 @@ export class SeveralNodes {
       alone: this.#alone,
       askVersion: node.through(({ clusterAddress }) => this.#askVersion(node, clusterAddress)),
       vault: {
-        handlers: HANDLERS,
+        ...NO_EDGES,
         ...(this.backupEdge && { backupEdge: this.backupEdge }),
         workers: node.workers?.pool,
         seals: seals && (() => seals(name)),
@@ -258,11 +248,9 @@ export class SeveralNodes {
           read: routed(witness.read.bind(witness)),
           swap: routed(witness.swap.bind(witness)),
         },
-        outside: unreachableOutside,
+
         openAuditDevice: () => node.openAuditDevice(),
-        openLocalRecord: undefined,
-        metrics: () => ({ contentType: 'text/plain', text: '' }),
-        hostInfo: async () => ({}),
+
         ...this.edgesOf(name),
       },
     });
@@ -293,7 +281,7 @@ export class SeveralNodes {
       operation,
       path,
       body,
-      token: token === '' ? undefined : token,
+      token: token || undefined,
       ...extra,
     });
     const { handle } = node.vault;

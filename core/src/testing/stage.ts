@@ -13,7 +13,7 @@ import type { Backend } from '../model/logical/backend.ts';
 import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { HANDLERS, handlersOf } from '../node/handlers.ts';
-import { createVault } from '../node/vault.ts';
+import { createVault, type VaultDeps } from '../node/vault.ts';
 import type { CoreConfig } from '../requests/kernel/core.ts';
 import type { StorageEngine } from '../storage/engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../storage/engine/memory.ts';
@@ -35,6 +35,20 @@ export type Staged = {
   readonly openAuditDevice?: OpenDevice;
   readonly backends?: readonly Backend[];
 };
+
+const absent = (what: string) => () => Promise.reject(new Fault(what));
+
+/** The edges of a node that has no peer, no audit device and no external service. */
+export const NO_EDGES = {
+  outside: unreachableOutside,
+  handlers: HANDLERS,
+  network: { connect: absent('nobody is there'), listen: async () => ({ close: async () => undefined }) },
+  unwrapAtPrimary: absent('nobody is there'),
+  openAuditDevice: absent('there is no audit device'),
+  openLocalRecord: undefined,
+  metrics: () => ({ contentType: 'text/plain', text: '' }),
+  hostInfo: async () => ({}),
+} satisfies Partial<VaultDeps>;
 
 /** The configuration of the node `name`. */
 export function configOf(name: string, clusterName?: string): CoreConfig {
@@ -76,13 +90,14 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
     },
   });
   const vault = await createVault({
+    ...NO_EDGES,
     env,
     ledger: await openLedger(engine, await engine.acquire(), env),
     config: { ...configOf('a', clusterName), ...more.config },
     outside: more.outside ?? unreachableOutside,
     handlers: more.backends ? handlersOf(more.backends) : HANDLERS,
     network: {
-      connect: () => Promise.reject(new Fault('nobody is there')),
+      ...NO_EDGES.network,
       listen: async () => {
         state.listening += 1;
         return {
@@ -94,11 +109,7 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
         };
       },
     },
-    unwrapAtPrimary: () => Promise.reject(new Fault('nobody is there')),
-    openAuditDevice: more.openAuditDevice ?? (() => Promise.reject(new Fault('there is no audit device'))),
-    openLocalRecord: undefined,
-    metrics: () => ({ contentType: 'text/plain', text: '' }),
-    hostInfo: async () => ({}),
+    openAuditDevice: more.openAuditDevice ?? NO_EDGES.openAuditDevice,
   });
   let token = '';
   const callAs = async (
@@ -108,32 +119,30 @@ export async function stage({ disk = new MemoryDisk(), clusterName, known, ...mo
     body: Json = {},
     wrapTtlMs?: number,
   ) => {
-    const answer = await vault.handle(
-      testRequest({
-        id: `request ${path}`,
-        operation,
-        path,
-        body,
-        token: token === '' ? undefined : token,
-        wrapTtlMs,
-      }),
-    );
+    const request = { id: `request ${path}`, operation, path, body, token: token || undefined, wrapTtlMs };
+    const answer = await vault.handle(testRequest(request));
     const bytes = text(answer.body);
     const warnings = parseWarnings(answer.headers[WARNINGS_HEADER]);
     return {
       status: answer.status,
-      json: (bytes === '' ? {} : JSON.parse(bytes)) as Json,
+      json: JSON.parse(bytes || '{}'),
       ...(warnings.length > 0 && { warnings }),
     };
   };
   const call = (operation: OperationName, path: string, body: Json = {}, wrapTtlMs?: number) =>
     callAs(token, operation, path, body, wrapTtlMs);
+  /** The body of a response that must be a success. */
+  const must = async (...request: Parameters<typeof call>) => {
+    const { status, json } = await call(...request);
+    assert.ok(status < 300, `${request[1]}: ${JSON.stringify(json)}`);
+    return json;
+  };
   const made = await call('update', 'sys/init', { secret_shares: 1, secret_threshold: 1 });
-  const [key] = (made.json['keys'] as string[] | undefined) ?? [known?.key];
+  const [key] = made.json['keys'] ?? [known?.key];
   const unseal = () => call('update', 'sys/unseal', { key });
   assert.equal((await unseal()).json['sealed'], false);
   token = known?.token ?? String(made.json['root_token']);
   if (known === undefined) await call('update', 'sys/replication/dr/primary/enable');
   assert.equal(state.listening, 1);
-  return { vault, env, state, call, callAs, unseal, known: { key, token } };
+  return { vault, env, state, call, callAs, must, unseal, known: { key, token } };
 }

@@ -10,38 +10,22 @@ import type { Caller } from '../logical/context.ts';
 import type { Json, Request } from '../logical/request.ts';
 import { testRequest } from '../logical/testing/request.ts';
 import type { MountEntry } from '../mounts/mount.ts';
+import { DEFAULT_CONFIG } from '../mounts/table.ts';
+import { numberedMount } from '../mounts/testing/mounts.ts';
 import type { AuditRecord } from './broker.ts';
 import type { AuditDevice } from './device.ts';
 import { createAuditBroker } from './devices.ts';
 import { DEFAULT_AUDITED_HEADERS, getAuditedHeaders, setAuditedHeader } from './headers.ts';
 import { auditHmac } from './hmac.ts';
-import { addAuditEntry, auditEntryAt, listAuditEntries, newAuditEntry, removeAuditEntry } from './table.ts';
-import { testDevice } from './testing/device.ts';
+import { addAuditEntry, auditEntryAt, listAuditEntries, removeAuditEntry } from './table.ts';
+import { testDevice, testEntry } from './testing/device.ts';
 
-const MOUNT: MountEntry = {
-  table: 'mounts',
+const MOUNT = numberedMount(1, {
   path: 'secret/',
-  type: 'kv',
-  description: '',
-  uuid: 'u',
   accessor: 'kv_1',
-  local: false,
-  sealWrap: false,
-  externalEntropyAccess: false,
-  options: null,
-  config: {
-    defaultLeaseTtlMs: 0,
-    maxLeaseTtlMs: 0,
-    forceNoCache: false,
-    listingVisibility: '',
-    auditNonHmacRequestKeys: ['shown'],
-    auditNonHmacResponseKeys: ['keys'],
-    passthroughRequestHeaders: [],
-    allowedResponseHeaders: [],
-    tokenType: 'default-service',
-  },
   runningVersion: 'v1',
-};
+  config: { ...DEFAULT_CONFIG, auditNonHmacRequestKeys: ['shown'], auditNonHmacResponseKeys: ['keys'] },
+});
 
 const CALLER = {
   token: {
@@ -118,8 +102,7 @@ function world() {
   });
   const enable = async (name: string, options: Record<string, string> = {}) => {
     if (broker.isStopped) await broker.start();
-    const fields = { path: name, type: 'file', description: '', local: false };
-    const entry = newAuditEntry(env, { ...fields, options: { file_path: name, ...options } });
+    const entry = testEntry(env, name, { file_path: name, ...options });
     await store.transact(async (tx) => {
       await addAuditEntry(tx, entry);
       await broker.prepare(entry);
@@ -127,9 +110,26 @@ function world() {
     broker.changed(['shared/core/audit']);
     return entry;
   };
-  const lines = (name: string): Json[] => (devices.get(name)?.lines ?? []).map((line) => JSON.parse(line));
-  const last = (name: string): Json => lines(name).at(-1) ?? {};
+  const lines = (name: string) => (devices.get(name)?.lines ?? []).map((line) => JSON.parse(line));
+  const last = (name: string) => lines(name).at(-1) ?? {};
   return { store, env, broker, devices, unopenable, enable, lines, last, local };
+}
+
+/** A broker with the device `file`. `hmac` hashes as that device does. */
+async function withFile(options: Record<string, string> = {}) {
+  const made = world();
+  const { salt } = await made.enable('file', options);
+  return {
+    ...made,
+    device: made.devices.get('file') ?? assert.fail(),
+    hmac: auditHmac(made.env.crypto, salt),
+  };
+}
+
+/** A broker without devices. */
+function withLocalRecord(openLocalRecord: () => Promise<AuditDevice>) {
+  const openDevice = async () => assert.fail('no device is opened');
+  return createAuditBroker({ env: testEnv(), store: mapStore(), openDevice, openLocalRecord });
 }
 
 test('a second device on the same file is refused, whatever name it has for it', async () => {
@@ -147,10 +147,7 @@ test('a second device on the same file is refused, whatever name it has for it',
 const REFUSED = { status: 500, message: 'internal error: no audit device logged the request' };
 
 test("the server log reports a device's failure once, and its recovery once", async () => {
-  const { broker, devices, enable, env } = world();
-  await enable('file');
-  const device = devices.get('file');
-  assert.ok(device !== undefined);
+  const { broker, env, device } = await withFile();
   device.broken = true;
   for (let i = 0; i < 3; i++) await assert.rejects(broker.request(RECORD));
   device.broken = false;
@@ -163,15 +160,13 @@ test("the server log reports a device's failure once, and its recovery once", as
 });
 
 test('the line of a large batch is hashed like any other', async () => {
-  const { env, broker, enable, last } = world();
-  const { salt } = await enable('file');
-  const hmac = auditHmac(env.crypto, salt);
+  const { broker, last, hmac } = await withFile();
   const texts = [...Array.from({ length: 3000 }, (_, i) => `text ${i}`), 'x'.repeat(2_000_000)];
   await broker.request({
     ...AUTHORIZED,
     request: request({ body: { batch: texts.map((text) => ({ text })) } }),
   });
-  const { batch } = (last('file')['request'] as { readonly data: { readonly batch: unknown } }).data;
+  const { batch } = last('file').request.data;
   assert.deepEqual(
     batch,
     texts.map((text) => ({ text: hmac(text) })),
@@ -179,9 +174,7 @@ test('the line of a large batch is hashed like any other', async () => {
 });
 
 test('a request line has the documented fields, with every string hashed under the salt of the device', async () => {
-  const { env, broker, enable, last } = world();
-  const { salt } = await enable('file');
-  const hmac = auditHmac(env.crypto, salt);
+  const { broker, last, hmac } = await withFile();
   await broker.request(RECORD);
   assert.deepEqual(last('file'), {
     time: '2024-01-01T00:00:00Z',
@@ -232,12 +225,11 @@ test('the HMAC is HMAC-SHA-256 under the salt, in hex with its name', () => {
 });
 
 test("in a response, client-supplied numbers are hashed and the server's are not", async () => {
-  const { env, broker, enable, last } = world();
-  const hmac = auditHmac(env.crypto, (await enable('file')).salt);
+  const { broker, last, hmac } = await withFile();
   const shown = async (mount: MountEntry, data: Json, fields: Partial<Request> = {}) => {
     const record = { ...RECORD, request: request({ operation: 'read', ...fields }), mount };
     await broker.response({ ...record, response: { data }, envelope: { data } });
-    return (last('file')['response'] as Json)['data'];
+    return last('file').response.data;
   };
   const versioned = { ...MOUNT, options: { version: '2' } };
   const time = '2027-05-31T00:00:00Z';
@@ -254,12 +246,11 @@ test("in a response, client-supplied numbers are hashed and the server's are not
 });
 
 test('a refusal is named by its class, and its text is hashed: it may repeat what the client sent', async () => {
-  const { env, broker, enable, last } = world();
-  const hmac = auditHmac(env.crypto, (await enable('file')).salt);
+  const { broker, last, hmac } = await withFile();
   const refused = async (status: number, text: string) => {
     await broker.response({ ...RECORD, errors: [text], status });
     const line = last('file');
-    return [line['error'], (line['response'] as Json)['data']];
+    return [line.error, line.response.data];
   };
   const classed = (name: string) => `1 error occurred:\n\t* ${name}\n\n`;
   const text = 'unable to parse "hunter2"';
@@ -274,9 +265,7 @@ test('a refusal is named by its class, and its text is hashed: it may repeat wha
 });
 
 test('a response line has what the client gets, with tokens and data hashed', async () => {
-  const { env, broker, enable, last } = world();
-  const { salt } = await enable('file');
-  const hmac = auditHmac(env.crypto, salt);
+  const { broker, last, hmac } = await withFile();
   await broker.response({
     ...RECORD,
     response: { data: {} },
@@ -300,8 +289,8 @@ test('a response line has what the client gets, with tokens and data hashed', as
     },
   });
   const line = last('file');
-  assert.equal(line['type'], 'response');
-  assert.deepEqual(line['response'], {
+  assert.equal(line.type, 'response');
+  assert.deepEqual(line.response, {
     mount_point: 'secret/',
     mount_type: 'kv',
     mount_accessor: 'kv_1',
@@ -329,8 +318,7 @@ test('a response line has what the client gets, with tokens and data hashed', as
 });
 
 test('no secret is in a line, wherever it was: body, query, header, token, response, raw bytes', async () => {
-  const { broker, enable, devices } = world();
-  await enable('file');
+  const { broker, devices } = await withFile();
   const canary = (n: number) => `canary-${n}`;
   await broker.response({
     caller: { ...CALLER, tokenText: canary(1) },
@@ -354,17 +342,16 @@ test('log_raw shows values, hmac_accessor=false shows accessors', async () => {
   await enable('raw', { log_raw: 'true' });
   await enable('open', { hmac_accessor: 'false' });
   await broker.request(RECORD);
-  const raw = last('raw') as { request: { data: object; client_token: string } };
+  const raw = last('raw');
   assert.deepEqual(raw.request.data, RECORD.request.body);
   assert.equal(raw.request.client_token, 'hvs.token');
-  const open = last('open') as { auth: { accessor: string; client_token: string } };
+  const open = last('open');
   assert.equal(open.auth.accessor, 'accessor-1');
   assert.match(open.auth.client_token, /^hmac-sha256:/);
 });
 
 test('elide_list_responses counts names instead of showing them', async () => {
-  const { broker, enable, last } = world();
-  await enable('file', { elide_list_responses: 'true' });
+  const { broker, enable, last } = await withFile({ elide_list_responses: 'true' });
   const answer = { data: { keys: ['a', 'b'], key_info: { a: {}, b: {} } } };
   await broker.response({
     ...RECORD,
@@ -372,30 +359,28 @@ test('elide_list_responses counts names instead of showing them', async () => {
     response: {},
     envelope: answer,
   });
-  const line = last('file') as { response: { data: object } };
+  const line = last('file');
   assert.deepEqual(line.response.data, { keys: 2, key_info: 2 });
   await broker.response({ ...RECORD, response: {}, envelope: answer });
   const whole = { keys: ['a', 'b'], key_info: { a: {}, b: {} } };
-  assert.deepEqual((last('file') as typeof line).response.data, whole);
+  assert.deepEqual(last('file').response.data, whole);
   await enable('plain');
   const list = request({ operation: 'list' });
   await broker.response({ ...RECORD, request: list, response: {}, envelope: answer });
-  assert.deepEqual((last('plain') as typeof line).response.data, whole);
+  assert.deepEqual(last('plain').response.data, whole);
 });
 
 test('large numbers are hashed as the client wrote them', async () => {
-  const { env, broker, enable, last } = world();
-  const hmac = auditHmac(env.crypto, (await enable('file')).salt);
+  const { broker, last, hmac } = await withFile();
   const body = parseJsonExact('{"n":12345678901234567890}') as Json;
   await broker.request({ ...RECORD, request: request({ body }) });
-  assert.deepEqual((last('file')['request'] as Json)['data'], { n: hmac('12345678901234567890') });
+  assert.deepEqual(last('file').request.data, { n: hmac('12345678901234567890') });
 });
 
 test('a new device must accept a test line first, and is in use from the commit on', async () => {
-  const { broker, enable, lines, store, env, devices, unopenable } = world();
-  await enable('file');
+  const { broker, enable, lines, store, env, devices, unopenable } = await withFile();
   assert.deepEqual(
-    lines('file').map((line) => (line['request'] as Json)['path']),
+    lines('file').map((line) => line.request.path),
     ['sys/audit/test'],
   );
   await broker.request(RECORD);
@@ -403,13 +388,7 @@ test('a new device must accept a test line first, and is in use from the commit 
   await enable('quiet', { skip_test: 'true' });
   assert.equal(lines('quiet').length, 0);
 
-  const entry = newAuditEntry(env, {
-    path: 'x',
-    type: 'file',
-    description: '',
-    local: false,
-    options: { file_path: 'x' },
-  });
+  const entry = testEntry(env, 'x', { file_path: 'x' });
   await broker.prepare(entry);
   await broker.request(RECORD);
   assert.equal(lines('x').length, 1, 'a device whose row was not committed gets no lines');
@@ -470,8 +449,7 @@ test('devices can be managed while none works, and the local record logs those c
 });
 
 test('start opens the devices of the table; one that cannot be opened fails its lines until it can', async () => {
-  const { broker, enable, devices, lines, unopenable, env } = world();
-  await enable('file');
+  const { broker, devices, lines, unopenable, env } = await withFile();
   await broker.stop();
   await assert.rejects(broker.request(RECORD), { status: 503 });
   unopenable.add('file');
@@ -487,8 +465,7 @@ test('start opens the devices of the table; one that cannot be opened fails its 
 });
 
 test('a reload retries an unopened device at once, without waiting for its backoff', async () => {
-  const { broker, enable, lines, unopenable } = world();
-  await enable('file');
+  const { broker, lines, unopenable } = await withFile();
   unopenable.add('file');
   await broker.start();
   unopenable.delete('file');
@@ -510,16 +487,15 @@ test('a removed device is closed and gets no more lines', async () => {
 });
 
 test('audited headers: defaults, additions hashed or not, case ignored', async () => {
-  const { store, broker, enable, last, env } = world();
-  const { salt } = await enable('file');
+  const { store, broker, last, hmac } = await withFile();
   assert.deepEqual(await store.read((tx) => getAuditedHeaders(tx)), DEFAULT_AUDITED_HEADERS);
   await store.transact((tx) => setAuditedHeader(tx, 'X-Secret', { hmac: true }));
   broker.changed(['shared/core/audited-headers']);
   await broker.request(RECORD);
-  const shown = () => (last('file') as { request: { headers?: object } }).request.headers;
+  const shown = () => last('file').request.headers;
   assert.deepEqual(shown(), {
     'user-agent': ['test'],
-    'x-secret': [auditHmac(env.crypto, salt)('header-value')],
+    'x-secret': [hmac('header-value')],
   });
   await store.transact((tx) => setAuditedHeader(tx, 'USER-AGENT', undefined));
   await broker.start();
@@ -535,10 +511,8 @@ test('audited headers: defaults, additions hashed or not, case ignored', async (
 });
 
 test('tokens and accessors of a wrapped login are hashed, each as its device says', async () => {
-  const { env, broker, enable, last } = world();
-  const { salt } = await enable('file');
+  const { broker, enable, last, hmac } = await withFile();
   await enable('open', { hmac_accessor: 'false' });
-  const hmac = auditHmac(env.crypto, salt);
   const info = { token: 'hvs.w', accessor: 'acc-w', wrapped_accessor: 'acc-in', ttl: 5 };
   await broker.response({
     ...RECORD,
@@ -546,11 +520,8 @@ test('tokens and accessors of a wrapped login are hashed, each as its device say
     response: {},
     envelope: { wrap_info: info, auth: { accessor: 'acc-new' } },
   });
-  type Line = {
-    request: { wrap_ttl: number };
-    response: { wrap_info: Record<string, unknown>; auth: Record<string, unknown> };
-  };
-  const hashed = last('file') as Line;
+
+  const hashed = last('file');
   assert.equal(hashed.request.wrap_ttl, 61);
   assert.deepEqual(hashed.response.wrap_info, {
     ttl: 5,
@@ -559,20 +530,19 @@ test('tokens and accessors of a wrapped login are hashed, each as its device say
     wrapped_accessor: hmac('acc-in'),
   });
   assert.deepEqual(hashed.response.auth, { accessor: hmac('acc-new') });
-  const shown = (last('open') as Line).response;
-  assert.equal(shown.wrap_info['accessor'], 'acc-w');
-  assert.equal(shown.wrap_info['wrapped_accessor'], 'acc-in');
-  assert.equal(shown.auth['accessor'], 'acc-new');
-  assert.match(String(shown.wrap_info['token']), /^hmac-sha256:/);
+  const shown = last('open').response;
+  assert.equal(shown.wrap_info.accessor, 'acc-w');
+  assert.equal(shown.wrap_info.wrapped_accessor, 'acc-in');
+  assert.equal(shown.auth.accessor, 'acc-new');
+  assert.match(String(shown.wrap_info.token), /^hmac-sha256:/);
   // A field that should be a string but is not is omitted entirely.
   const odd = { token: { t: 'hvs.x' }, accessor: ['a'], wrapped_accessor: 1 };
   await broker.response({ ...RECORD, response: {}, envelope: { wrap_info: odd, auth: { accessor: {} } } });
-  assert.equal((last('file') as Line).response.wrap_info, undefined);
+  assert.equal(last('file').response.wrap_info, undefined);
 });
 
 test('non-HMAC keys apply separately to requests and responses, and not to nested fields', async () => {
-  const { broker, enable, last } = world();
-  await enable('file');
+  const { broker, last } = await withFile();
   const body = { shown: { deep: 'one' }, keys: 'two' };
   await broker.response({
     ...RECORD,
@@ -580,24 +550,22 @@ test('non-HMAC keys apply separately to requests and responses, and not to neste
     response: {},
     envelope: { data: { keys: ['three'], shown: 'four', deeper: { keys: 'five' } } },
   });
-  type Data = Record<string, unknown>;
-  const line = last('file') as { request: { data: Data }; response: { data: Data } };
+
+  const line = last('file');
   assert.match(JSON.stringify(line.request.data), /^{"shown":{"deep":"hmac-\S+"},"keys":"hmac-\S+"}$/);
-  assert.deepEqual(line.response.data['keys'], ['three']);
-  assert.match(String(line.response.data['shown']), /^hmac-/);
-  assert.deepEqual(line.response.data['deeper'], { keys: 'five' });
+  assert.deepEqual(line.response.data.keys, ['three']);
+  assert.match(String(line.response.data.shown), /^hmac-/);
+  assert.deepEqual(line.response.data.deeper, { keys: 'five' });
 });
 
 test('request data is the query and the body; response data is whatever is sent', async () => {
-  const { env, broker, enable, last } = world();
-  const { salt } = await enable('file', { skip_test: 'false' });
-  const hmac = auditHmac(env.crypto, salt);
-  assert.equal((last('file')['request'] as Json)['path'], 'sys/audit/test', 'a test that is not skipped');
+  const { broker, last, hmac } = await withFile({ skip_test: 'false' });
+  assert.equal(last('file').request.path, 'sys/audit/test', 'a test that is not skipped');
   const asked = request({ query: { version: ['2'], a: ['x', 'y'], b: ['q'] }, body: { b: 'body', n: 1 } });
-  type Line = { request: { data: object }; response: { data: object } };
+
   const answered = async (bare: Json | readonly unknown[]) => {
     await broker.response({ ...RECORD, request: asked, response: { bare } });
-    return last('file') as Line;
+    return last('file');
   };
   const line = await answered({ sealed: false, name: 'west', keys: 'clear' });
   assert.deepEqual(line.request.data, {
@@ -615,7 +583,7 @@ test('binary data is logged as a byte count', async () => {
   await enable('raw', { log_raw: 'true' });
   const raw = { contentType: 'application/gzip', bytes: new Uint8Array([0xff, 0xfe, 0]) };
   await broker.response({ ...RECORD, response: { raw } });
-  assert.deepEqual((last('raw') as { response: { data: object } }).response.data, {
+  assert.deepEqual(last('raw').response.data, {
     http_content_type: 'application/gzip',
     http_raw_body: '3 bytes',
     http_status_code: 200,
@@ -654,18 +622,11 @@ test('a device that opens when it is no longer wanted is closed, and one prepare
       await new Promise<void>((resolve) => opening.push(resolve));
       const device = { closed: false };
       made.push(device);
-      return {
-        write: async () => undefined,
-        reopen: async () => undefined,
-        async close() {
-          device.closed = true;
-        },
-      };
+      return { ...testDevice(), close: async () => void Object.assign(device, { closed: true }) };
     },
     openLocalRecord: undefined,
   });
-  const fields = { path: 'a', type: 'file', description: '', local: false, options: {} };
-  const entry = newAuditEntry(env, fields);
+  const entry = testEntry(env, 'a');
   const late = broker.prepare(entry);
   await Promise.resolve();
   await broker.stop();
@@ -683,20 +644,10 @@ test('a device that opens when it is no longer wanted is closed, and one prepare
 });
 
 test('a local record whose reopen failed is opened again for the next line', async () => {
-  const { env, store } = world();
   let opened = 0;
-  const broker = createAuditBroker({
-    env,
-    store,
-    openDevice: async () => assert.fail('no device is opened'),
-    openLocalRecord: async () => {
-      opened += 1;
-      return {
-        write: async () => undefined,
-        reopen: async () => Promise.reject(new Error('no such folder')),
-        close: async () => undefined,
-      };
-    },
+  const broker = withLocalRecord(async () => {
+    opened += 1;
+    return { ...testDevice(), reopen: async () => Promise.reject(new Error('no such folder')) };
   });
   await broker.localRecord(RECORD);
   await broker.reload();
@@ -706,21 +657,15 @@ test('a local record whose reopen failed is opened again for the next line', asy
 });
 
 test('a local record that failed to write a line is reopened for the next one', async () => {
-  const { env, store } = world();
   const lines: string[] = [];
   let opened = 0;
-  const broker = createAuditBroker({
-    env,
-    store,
-    openDevice: async () => assert.fail('no device is opened'),
-    openLocalRecord: async () => {
-      opened += 1;
-      const broken = opened === 1;
-      return testDevice(async (line) => {
-        if (broken) throw new Error('no space left on the device');
-        lines.push(line);
-      });
-    },
+  const broker = withLocalRecord(async () => {
+    opened += 1;
+    const broken = opened === 1;
+    return testDevice(async (line) => {
+      if (broken) throw new Error('no space left on the device');
+      lines.push(line);
+    });
   });
   await broker.localRecord(RECORD);
   await broker.localRecord(RECORD);
@@ -832,17 +777,15 @@ test('an entry and the hashes in it are bounded, wherever its request is large',
 });
 
 test('a large field does not hide the fields after it', async () => {
-  const { env, broker, enable, last } = world();
-  const hmac = auditHmac(env.crypto, (await enable('file')).salt);
+  const { broker, last, hmac } = await withFile();
   const body = { padding: Array(25_000).fill('x'), policies: ['admin'] };
   await broker.request({ ...AUTHORIZED, request: request({ body }) });
-  const { padding, policies } = (last('file')['request'] as { data: typeof body }).data;
+  const { padding, policies } = last('file').request.data;
   assert.deepEqual([padding[0], padding.at(-1), policies], [hmac('x'), '[truncated]', [hmac('admin')]]);
 });
 
 test('refusals over their budget are counted in a summary, and hide none from other sources', async () => {
-  const { env, broker, enable, lines, last } = world();
-  await enable('file', { skip_test: 'true' });
+  const { env, broker, lines, last } = await withFile({ skip_test: 'true' });
   const refused = { errors: ['permission denied'], status: 403 };
   const from = (remoteAddress: string): AuditRecord => ({
     ...refused,
@@ -858,7 +801,7 @@ test('refusals over their budget are counted in a summary, and hide none from ot
   await broker.refusal(from('203.0.113.7'), true);
   assert.equal(lines('file').length, 2 * written + 7);
   await env.clock.advance(10_000);
-  const { path, data } = last('file')['request'] as Json;
+  const { path, data } = last('file').request;
   const count = 2000 - written;
   assert.deepEqual([path, data], ['sys/audit/omitted', { count, sources: { '203.0.113.7': count } }]);
   assert.equal(env.metrics.value('holdfast.audit.refusals_omitted'), count);

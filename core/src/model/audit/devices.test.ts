@@ -1,41 +1,39 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Env } from '../../base/env.ts';
 import { AUDIT_REMINDER_MS, AUDIT_REOPEN_MS } from '../../base/limits.ts';
 import { Fault } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
-import { type AuditDevice, Unreachable } from './device.ts';
+import { type AuditDevice, type OpenDevice, Unreachable } from './device.ts';
 import { createAuditBroker } from './devices.ts';
-import { addAuditEntry, newAuditEntry } from './table.ts';
-import { testDevice } from './testing/device.ts';
+import { type AuditEntry, addAuditEntry } from './table.ts';
+import { testDevice, testEntry } from './testing/device.ts';
 
 const RECORD: AuditRecord = {
   caller: undefined,
   mount: undefined,
-  request: testRequest({
-    id: 'r-1',
-    operation: 'read',
-    path: 'secret/a',
-    token: '',
-    remoteAddress: '10.0.0.9',
-    remotePort: 4711,
-  }),
+  request: testRequest({ operation: 'read', path: 'secret/a' }),
 };
+
+async function started(env: Env, openDevice: OpenDevice, ...entries: AuditEntry[]) {
+  const store = mapStore();
+  for (const entry of entries) await store.transact((tx) => addAuditEntry(tx, entry));
+  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
+  await broker.start();
+  return broker;
+}
 
 test('while a device cannot be opened the log repeats why once a minute, with the number of failures', async () => {
   const env = testEnv();
-  const store = mapStore();
-  const fields = { path: 'file', type: 'file', description: '', local: false, options: {} };
-  await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
   let there = false;
   const openDevice = async () => {
     if (!there) throw new Fault('no such folder');
     return { place: 'here', write: async () => {}, reopen: async () => {}, close: async () => {} };
   };
-  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
-  await broker.start();
+  const broker = await started(env, openDevice, testEntry(env, 'file'));
   for (let i = 0; i < 3; i++) await assert.rejects(broker.request(RECORD));
   await env.clock.advance(AUDIT_REMINDER_MS - 1);
   await assert.rejects(broker.request(RECORD));
@@ -61,11 +59,7 @@ test('while a device cannot be opened the log repeats why once a minute, with th
 
 test('an unreachable collector is tried again by itself, and no request waits for that', async () => {
   const env = testEnv();
-  const store = mapStore();
-  for (const type of ['file', 'socket']) {
-    const fields = { path: type, type, description: '', local: false, options: {} };
-    await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
-  }
+
   const written: string[] = [];
   const deviceOf = (type: string) => testDevice(async () => void written.push(type));
   let connecting: Promise<void> | undefined;
@@ -73,8 +67,12 @@ test('an unreachable collector is tried again by itself, and no request waits fo
     if (type === 'socket') await (connecting ?? Promise.reject(new Unreachable('timed out')));
     return deviceOf(type);
   };
-  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
-  await broker.start();
+  const broker = await started(
+    env,
+    openDevice,
+    testEntry(env, 'file'),
+    testEntry(env, 'socket', {}, 'socket'),
+  );
   connecting = env.timers.sleep(2 * AUDIT_REOPEN_MS);
   await env.clock.advance(AUDIT_REOPEN_MS);
   await broker.request(RECORD);
@@ -85,9 +83,6 @@ test('an unreachable collector is tried again by itself, and no request waits fo
 
 test('a device that loses its collector is closed once, and opened again by itself', async () => {
   const env = testEnv();
-  const store = mapStore();
-  const fields = { path: 'socket', type: 'socket', description: '', local: false, options: {} };
-  await store.transact((tx) => addAuditEntry(tx, newAuditEntry(env, fields)));
   const events: string[] = [];
   let isUp = true;
   const attempt = async (event: string) => {
@@ -102,8 +97,7 @@ test('a device that loses its collector is closed once, and opened again by itse
       close: async () => void events.push('close'),
     };
   };
-  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
-  await broker.start();
+  const broker = await started(env, openDevice, testEntry(env, 'socket', {}, 'socket'));
   const twoLines = () => Promise.all([1, 2].map(() => assert.rejects(broker.request(RECORD))));
   for (const notice of [twoLines, () => broker.reload()]) {
     events.length = 0;
@@ -120,19 +114,10 @@ test('a device that loses its collector is closed once, and opened again by itse
 
 test("of a worker's lines, one that the device refuses fails alone", async () => {
   const env = testEnv();
-  const store = mapStore();
-  const entry = newAuditEntry(env, {
-    path: 'udp',
-    type: 'socket',
-    description: '',
-    local: false,
-    options: {},
-  });
-  await store.transact((tx) => addAuditEntry(tx, entry));
+  const entry = testEntry(env, 'udp', {}, 'socket');
   const openDevice = async () =>
     testDevice((line) => (line === 'long' ? Promise.reject(new Fault('too long')) : Promise.resolve()));
-  const broker = createAuditBroker({ env, store, openDevice, openLocalRecord: undefined });
-  await broker.start();
+  const broker = await started(env, openDevice, entry);
   assert.deepEqual(await broker.writeRelayed(entry.uuid, ['a', 'long', 'b']), [
     'written',
     'failed',

@@ -10,8 +10,8 @@ import { mapStore } from '../../storage/engine/testing/map-store.ts';
 import { testRequest } from '../logical/testing/request.ts';
 import type { AuditRecord } from './broker.ts';
 import { createAuditBroker } from './devices.ts';
-import { addAuditEntry, newAuditEntry } from './table.ts';
-import { testDevice } from './testing/device.ts';
+import { addAuditEntry } from './table.ts';
+import { testDevice, testEntry } from './testing/device.ts';
 
 const regex: CompileRegex = (source) => {
   const pattern = new RegExp(source);
@@ -23,15 +23,7 @@ function record(type: string): AuditRecord {
     caller: undefined,
     mount: { ...TEST_MOUNT, table: 'mounts', type, path: `${type}/`, options: { version: '2' } },
     envelope: { data: { out: 'o' } },
-    request: testRequest({
-      id: 'r-1',
-      operation: 'update',
-      path: `${type}/a`,
-      body: { in: 'i', list: ['a', 'b'] },
-      token: '',
-      remoteAddress: '10.0.0.9',
-      remotePort: 4711,
-    }),
+    request: testRequest({ operation: 'update', path: `${type}/a`, body: { in: 'i', list: ['a', 'b'] } }),
   };
 }
 
@@ -52,13 +44,7 @@ function world() {
       }),
   });
   const entryOf = (path: string, options: Record<string, string>) =>
-    newAuditEntry(env, {
-      path,
-      type: 'file',
-      description: '',
-      local: false,
-      options: { ...options, file_path: path },
-    });
+    testEntry(env, path, { ...options, file_path: path });
   async function enable(path: string, options: Record<string, string>) {
     const entry = entryOf(path, options);
     if (broker.isStopped) await broker.start();

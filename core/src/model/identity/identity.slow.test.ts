@@ -63,7 +63,21 @@ function world() {
       await saveGroup(tx, made, undefined);
       return made.id;
     });
-  return { store, env, login, loginWith, group, external };
+  const entityOf = async (id: string) =>
+    (await store.read((tx) => getEntity(tx, id))) ?? assert.fail('no entity');
+  const groupOf = async (id: string) =>
+    (await store.read((tx) => getGroup(tx, id))) ?? assert.fail('no group');
+  const save = (entity: Entity, before?: Entity) => store.transact((tx) => saveEntity(tx, entity, before));
+  const identity = (entityId: string) => store.read((tx) => identityOfToken(tx, entityId));
+  async function change(id: string, fields: object) {
+    const before = await groupOf(id);
+    await store.transact((tx) => saveGroup(tx, { ...before, ...fields }, before));
+  }
+  async function dropGroup(id: string) {
+    const found = await groupOf(id);
+    await store.transact((tx) => deleteGroup(tx, found));
+  }
+  return { store, env, login, loginWith, group, external, entityOf, save, identity, change, dropGroup };
 }
 
 test('the first login creates an entity, and later ones find it case-insensitively', async () => {
@@ -91,13 +105,13 @@ test('a login that brings nothing new writes nothing', async () => {
 });
 
 test('an entity has the policies of its groups and of the groups above them', async () => {
-  const { store, login, group } = world();
+  const { store, login, group, identity } = world();
   const { entityId } = await login('ann');
   const inner = await group('inner', { policies: ['In', 'both'], memberEntityIds: [entityId] });
   const middle = await group('middle', { policies: ['mid'], memberGroupIds: [inner] });
   await group('outer', { policies: ['out', 'both'], memberGroupIds: [middle] });
   await group('other', { policies: ['no'] });
-  const { policies, template } = await store.read((tx) => identityOfToken(tx, entityId));
+  const { policies, template } = await identity(entityId);
   assert.deepEqual(policies, ['both', 'in', 'mid', 'out']);
   assert.deepEqual((await login('ann')).policies, ['both', 'in', 'mid', 'out']);
   const { direct, inherited } = await store.read((tx) => groupsOfEntity(tx, entityId));
@@ -110,43 +124,34 @@ test('an entity has the policies of its groups and of the groups above them', as
 });
 
 test('CVE-2024-9180: root cannot be assigned, in any spelling', async () => {
-  const { store, env } = world();
+  const { env, group, save } = world();
   for (const policy of ['root', 'Root', ' ROOT ']) {
-    const write = store.transact((tx) =>
-      saveEntity(tx, { ...newEntity(env), policies: [policy] }, undefined),
-    );
-    await assert.rejects(write, isRefusal(400, /^policies cannot contain root$/));
-    const group = store.transact((tx) => saveGroup(tx, { ...newGroup(env), policies: [policy] }, undefined));
-    await assert.rejects(group, isRefusal(400, /^policies cannot contain root$/));
+    const refusal = isRefusal(400, /^policies cannot contain root$/);
+    await assert.rejects(save({ ...newEntity(env), policies: [policy] }), refusal);
+    await assert.rejects(group('g', { policies: [policy] }), refusal);
   }
 });
 
 test('a disabled or deleted entity invalidates its tokens and logins', async () => {
-  const { store, login } = world();
+  const { store, login, entityOf, save, identity } = world();
   const { entityId } = await login('ann');
-  const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
-  await store.transact((tx) => saveEntity(tx, { ...entity, disabled: true }, entity));
+  const entity = await entityOf(entityId);
+  await save({ ...entity, disabled: true }, entity);
   await assert.rejects(login('ann'), isRefusal(403, /permission denied/));
-  await assert.rejects(
-    store.read((tx) => identityOfToken(tx, entityId)),
-    isRefusal(403, /permission denied/),
-  );
+  await assert.rejects(identity(entityId), isRefusal(403, /permission denied/));
   await store.transact((tx) => deleteEntity(tx, entity));
-  await assert.rejects(
-    store.read((tx) => identityOfToken(tx, entityId)),
-    isRefusal(403, /permission denied/),
-  );
+  await assert.rejects(identity(entityId), isRefusal(403, /permission denied/));
   assert.notEqual((await login('ann')).entityId, entityId);
 });
 
 test('a disabled entity gets no MFA secret and no local alias through a performance secondary', async () => {
-  const { store, env, login } = world();
+  const { store, env, login, entityOf, save } = world();
   const { entityId } = await login('ann');
   const enroll = (secrets = {}) =>
     store.transact((tx) => applyIdentityChange(tx, env, { kind: 'enrollment', entityId, secrets }));
   await assert.rejects(enroll({ unknown: {} }), isRefusal(403, /permission denied/));
-  const entity = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
-  await store.transact((tx) => saveEntity(tx, { ...entity, disabled: true }, entity));
+  const entity = await entityOf(entityId);
+  await save({ ...entity, disabled: true }, entity);
   await assert.rejects(enroll(), isRefusal(403, /permission denied/));
   const local = store.transact((tx) => {
     putJson(tx, READ_ONLY_KEY, true);
@@ -172,70 +177,50 @@ test('deleting an entity leaves no trace of it', async () => {
 });
 
 test('names and aliases belong to one entity; renaming frees the old name', async () => {
-  const { store, env, login } = world();
+  const { store, env, login, entityOf, save } = world();
   const { entityId } = await login('ann');
-  const ann = (await store.read((tx) => getEntity(tx, entityId))) as Entity;
+  const ann = await entityOf(entityId);
   const named = { ...ann, name: 'Ann' };
-  await store.transact((tx) => saveEntity(tx, named, ann));
+  await save(named, ann);
   assert.equal((await store.read((tx) => entityByName(tx, 'aNN')))?.id, entityId);
   assert.equal(await store.read((tx) => entityByName(tx, ann.name)), undefined);
-  await assert.rejects(
-    store.transact((tx) => saveEntity(tx, newEntity(env, 'ANN'), undefined)),
-    isRefusal(400, /name is already in use/),
-  );
+  await assert.rejects(save(newEntity(env, 'ANN')), isRefusal(400, /name is already in use/));
   const thief = { ...newEntity(env), aliases: ann.aliases };
-  await assert.rejects(
-    store.transact((tx) => saveEntity(tx, thief, undefined)),
-    isRefusal(400, /another entity/),
-  );
-  await store.transact((tx) => saveEntity(tx, { ...named, aliases: [] }, named));
+  await assert.rejects(save(thief), isRefusal(400, /another entity/));
+  await save({ ...named, aliases: [] }, named);
   assert.equal(await store.read((tx) => entityByFactors(tx, 'auth_userpass_1', 'ann')), undefined);
 });
 
 test('groups refuse cycles, unknown members and duplicate names', async () => {
-  const { store, env, group } = world();
+  const { store, group, change } = world();
   const a = await group('a');
   const b = await group('b', { memberGroupIds: [a] });
   const c = await group('c', { memberGroupIds: [b] });
-  const change = (id: string, fields: object) =>
-    store.transact(async (tx) => {
-      const before = await getGroup(tx, id);
-      assert.ok(before);
-      await saveGroup(tx, { ...before, ...fields }, before);
-    });
+
   await assert.rejects(change(a, { memberGroupIds: [c] }), isRefusal(400, /cyclic relationship/));
   await assert.rejects(change(a, { memberGroupIds: [a] }), isRefusal(400, /is same as the ID of the group$/));
   await assert.rejects(change(a, { memberGroupIds: ['x'] }), isRefusal(400, /invalid member group ID/));
   await assert.rejects(change(a, { memberEntityIds: ['x'] }), isRefusal(400, /invalid entity ID/));
-  await assert.rejects(
-    store.transact((tx) => saveGroup(tx, newGroup(env, 'A'), undefined)),
-    isRefusal(400, /name is already in use/),
-  );
+  await assert.rejects(group('A'), isRefusal(400, /name is already in use/));
   await change(c, { memberGroupIds: [] });
   await change(a, { memberGroupIds: [c] });
   assert.equal((await store.read((tx) => getGroup(tx, a)))?.modifyIndex, 2);
 });
 
 test('deleting a group takes it out of the groups above', async () => {
-  const { store, group } = world();
+  const { store, group, dropGroup } = world();
   const a = await group('a');
   const b = await group('b', { memberGroupIds: [a] });
-  await store.transact(async (tx) => {
-    const found = await getGroup(tx, a);
-    assert.ok(found);
-    await deleteGroup(tx, found);
-  });
+  await dropGroup(a);
   assert.deepEqual((await store.read((tx) => getGroup(tx, b)))?.memberGroupIds, []);
 });
 
 test('a login with other metadata renews that of the alias on its mount alone', async () => {
-  const { store, env, login } = world();
+  const { store, env, login, entityOf, save } = world();
   const { entityId } = await login('ann', { team: 'red' });
-  await store.transact(async (tx) => {
-    const entity = (await getEntity(tx, entityId)) ?? assert.fail('no entity');
-    const other = newAlias(env, { mountAccessor: 'auth_ldap_1', name: 'ann', local: false });
-    await saveEntity(tx, { ...entity, aliases: [other, ...entity.aliases] }, entity);
-  });
+  const before = await entityOf(entityId);
+  const other = newAlias(env, { mountAccessor: 'auth_ldap_1', name: 'ann', local: false });
+  await save({ ...before, aliases: [other, ...before.aliases] }, before);
   for (const metadata of [{ team: 'blue' }, { team: 'blue', site: 'north' }, { site: 'north' }, {}]) {
     await login('ann', metadata);
     const entity = await store.read((tx) => getEntity(tx, entityId));
@@ -258,7 +243,7 @@ test('the number of groups per entity is bounded', async () => {
 });
 
 test('a group that is reached by two paths counts once', async () => {
-  const { store, login, group } = world();
+  const { store, login, group, identity } = world();
   const { entityId } = await login('ann');
   const [a, b] = [
     await group('a', { memberEntityIds: [entityId] }),
@@ -267,28 +252,25 @@ test('a group that is reached by two paths counts once', async () => {
   await group('top', { memberGroupIds: [a, b], policies: ['p'] });
   const { direct, inherited } = await store.read((tx) => groupsOfEntity(tx, entityId));
   assert.deepEqual([direct.length, inherited.map(({ name }) => name)], [2, ['top']]);
-  const { template } = await store.read((tx) => identityOfToken(tx, entityId));
+  const { template } = await identity(entityId);
   assert.deepEqual(template.groups.map(({ name }) => name).sort(), ['a', 'b', 'top']);
 });
 
 test('renaming a group frees its old name', async () => {
-  const { store, group } = world();
+  const { store, group, change } = world();
   const id = await group('old');
-  await store.transact(async (tx) => {
-    const before = (await getGroup(tx, id)) ?? assert.fail('no group');
-    await saveGroup(tx, { ...before, name: 'new' }, before);
-  });
+  await change(id, { name: 'new' });
   assert.equal((await store.read((tx) => groupByName(tx, 'NEW')))?.id, id);
   assert.equal(await store.read((tx) => groupByName(tx, 'old')), undefined);
   assert.notEqual(await group('OLD'), id);
 });
 
 test('a deleted group is no longer a parent of its members', async () => {
-  const { store, group } = world();
+  const { store, group, dropGroup } = world();
   const member = await group('member');
   const id = await group('above', { memberGroupIds: [member] });
   assert.deepEqual(await store.read((tx) => parentIds(tx, member)), [id]);
-  await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail('no group')));
+  await dropGroup(id);
   assert.deepEqual(await store.read((tx) => parentIds(tx, member)), []);
 });
 
@@ -333,7 +315,7 @@ test('a login does not touch internal groups, nor does one without groups touch 
 });
 
 test('an alias belongs to one group, and a deleted group or entity leaves nothing of it', async () => {
-  const { store, loginWith, external } = world();
+  const { store, loginWith, external, dropGroup } = world();
   const before = store.dump();
   const id = await external('a');
   await assert.rejects(
@@ -343,14 +325,14 @@ test('an alias belongs to one group, and a deleted group or entity leaves nothin
   const { entityId } = await loginWith(['a']);
   await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, entityId)) ?? assert.fail()));
   await loginWith(['a']);
-  await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail()));
+  await dropGroup(id);
   const left = (await loginWith(['a'])).entityId;
   await store.transact(async (tx) => deleteEntity(tx, (await getEntity(tx, left)) ?? assert.fail()));
   assert.deepEqual(store.dump(), before);
 });
 
 test('an entity in many groups has the policies of the groups above each of them', async () => {
-  const { store, login, group } = world();
+  const { login, group, identity } = world();
   const { entityId } = await login('ann');
   const groups: string[] = [];
   for (let i = 0; i < 300; i++) groups.push(await group(`g${i}`, { memberEntityIds: [entityId] }));
@@ -358,14 +340,14 @@ test('an entity in many groups has the policies of the groups above each of them
     for (const [i, id] of groups.slice(from, to).entries()) {
       await group(`above${from + i}`, { policies: [`p${from + i}`], memberGroupIds: [id] });
     }
-    return (await store.read((tx) => identityOfToken(tx, entityId))).policies.length;
+    return (await identity(entityId)).policies.length;
   };
   assert.equal(await above(0, 3), 3);
   assert.equal(await above(3, 300), 300);
 });
 
 test('deleting a group of thousands removes its policies at once, and its rows soon after', async () => {
-  const { store, env, group, external } = world();
+  const { store, env, group, external, identity, dropGroup } = world();
   const before = store.dump();
   const id = await external('all');
   const ann = await store.transact((tx) => entityForAlias(tx, env, 'auth_jwt_1', 'ann', {}, ['all']));
@@ -373,9 +355,9 @@ test('deleting a group of thousands removes its policies at once, and its rows s
     for (let i = 0; i < 1200; i++)
       await syncExternalGroups({ tx, env }, `entity-${i}`, 'auth_jwt_1', ['all']);
   });
-  assert.deepEqual((await store.read((tx) => identityOfToken(tx, ann.entityId))).policies, ['all']);
-  await store.transact(async (tx) => deleteGroup(tx, (await getGroup(tx, id)) ?? assert.fail()));
-  assert.deepEqual((await store.read((tx) => identityOfToken(tx, ann.entityId))).policies, []);
+  assert.deepEqual((await identity(ann.entityId)).policies, ['all']);
+  await dropGroup(id);
+  assert.deepEqual((await identity(ann.entityId)).policies, []);
   const crowd = Array.from({ length: 1200 }, (_, i) => `entity-${i}`);
   await store.transact((tx) => removeMemberships(tx, 'a group with a list of its members', crowd));
   await removePendingMemberships(store, new AbortController().signal);
@@ -385,7 +367,7 @@ test('deleting a group of thousands removes its policies at once, and its rows s
 });
 
 test('a first login gets a free name, and lists no groups of its new entity', async (t) => {
-  const { store, env, external, group } = world();
+  const { store, env, group, external } = world();
   await group('top', { policies: ['top'], memberGroupIds: [await external('ops')] });
   let count = 0;
   t.mock.method(env.entropy, 'bytes', (length: number) => new Uint8Array(length).fill(++count, 8));

@@ -12,7 +12,6 @@ import {
   REVOKED_PREFIX,
   TOKEN_PREFIX,
 } from '../tokens/keys.ts';
-import { revokeTree } from '../tokens/revoke.ts';
 import { tokenWorld } from '../tokens/testing/world.ts';
 import type { TokenEntry } from '../tokens/token.ts';
 import { wrapResponse } from '../wrapping/wrap.ts';
@@ -115,7 +114,7 @@ test('a full batch of revoked tokens fits a WAL entry, and the next step takes t
   for (let n = 0; n <= REVOKED_PER_BATCH_MAX; n++) {
     const { entry } = await world.create();
     await furnish(world, entry, 3);
-    await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id, 0));
+    await world.revoke(entry.id, 0);
   }
   const { seen, step } = busy(world);
   const marked = world.rows(REVOKED_PREFIX);

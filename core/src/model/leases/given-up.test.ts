@@ -1,57 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { badRequest } from '../../base/refusal.ts';
-import type { TokenDeps } from '../tokens/deps.ts';
 import { authLeaseId } from '../tokens/keys.ts';
-import { HOUR_MS, tokenWorld } from '../tokens/testing/world.ts';
+import { HOUR_MS } from '../tokens/testing/world.ts';
 import { dueLeases } from './expiry.ts';
 import { putSecretLease, type SecretLease } from './lease.ts';
 import { irrevocableLeases } from './list.ts';
-import { getLease } from './lookup.ts';
-import { type LeaseSpec, registerLease } from './register.ts';
-import { renewedLease, renewLease, renewToken } from './renew.ts';
+import { renewedLease } from './renew.ts';
 import { revokeLease } from './revoke.ts';
 import { revokePrefix } from './revoke-prefix.ts';
-import type { RevokeSecret } from './secret-revoker.ts';
 import { expireDue } from './testing/expire.ts';
+import { LIMITS, leaseWorld } from './testing/world.ts';
 
-const LIMITS = { defaultTtlMs: HOUR_MS, maxTtlMs: 10 * HOUR_MS };
-
-function leaseWorld() {
-  const { deps: tokens, ...world } = tokenWorld();
-  const revoked: string[] = [];
-  const deps: TokenDeps & { revokeSecret: RevokeSecret } = {
-    ...tokens,
-    revokeSecret: async (lease: SecretLease) => void revoked.push(lease.id),
-  };
-  const spec = {
-    path: 'database/creds/app',
-    mountPath: 'database/',
-    mountType: 'database',
-    storage: 'shared/logical/database/',
-  };
-  return {
-    ...world,
-    deps,
-    revoked,
-    register: (given: Partial<LeaseSpec> & Pick<LeaseSpec, 'token'>) =>
-      world.store.transact((tx) =>
-        registerLease(tx, deps, {
-          ...spec,
-          ttlMs: HOUR_MS,
-          maxTtlMs: 0,
-          renewable: true,
-          internal: {},
-          ...given,
-        }),
-      ),
-    replace: (lease: SecretLease, change: Partial<SecretLease>) =>
-      world.store.transact(async (tx) => putSecretLease(tx, { ...lease, ...change }, lease)),
-    renew: (id: string, incrementMs = 2 * HOUR_MS) =>
-      world.store.transact((tx) => renewLease(tx, deps, id, { incrementMs, limits: LIMITS })),
-    lease: (id: string) => world.store.read((tx) => getLease(tx, deps, id)),
-  };
+function replace({ store }: ReturnType<typeof leaseWorld>, lease: SecretLease, change: Partial<SecretLease>) {
+  return store.transact(async (tx) => putSecretLease(tx, { ...lease, ...change }, lease));
 }
 
 test('an irrevocable lease is not renewed, waits for its next attempt, and is listed with its mount and error', async () => {
@@ -59,13 +21,16 @@ test('an irrevocable lease is not renewed, waits for its next attempt, and is li
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
   const lease = await world.register({ token: entry });
   const other = await world.register({ token: entry });
-  await world.replace(lease, { irrevocable: true, revokeError: 'away', retryTime: lease.expireTime + 1 });
+  await replace(world, lease, { irrevocable: true, revokeError: 'away', retryTime: lease.expireTime + 1 });
   const due = await world.store.read((tx) => dueLeases(tx, lease.expireTime, 10));
   assert.deepEqual(
     due.map(({ id }) => id),
     [other.id],
   );
-  await assert.rejects(world.renew(lease.id), /lease is expired and has failed previous revocation attempts/);
+  await assert.rejects(
+    world.renew(lease.id, 2 * HOUR_MS),
+    /lease is expired and has failed previous revocation attempts/,
+  );
   assert.partialDeepStrictEqual(await world.store.read((tx) => irrevocableLeases(tx, 10)), [
     { id: lease.id, mountPath: 'database/', revokeError: 'away' },
   ]);
@@ -78,7 +43,7 @@ test('the requested number of irrevocable leases is listed, wherever they are am
   for (let i = 0; i < 1001; i++) {
     const lease = await world.register({ token: entry, path: `m/${String(i).padStart(4, '0')}` });
     if (i % 500 !== 0) continue;
-    await world.replace(lease, { irrevocable: true });
+    await replace(world, lease, { irrevocable: true });
     given.push(lease.id);
   }
   const listed = async (limit: number) =>
@@ -89,13 +54,11 @@ test('the requested number of irrevocable leases is listed, wherever they are am
 
 test('a renewed lease ends no later than its engine was told', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const lease = await world.register({ token: entry });
+  const lease = await world.register();
   const told = await world.store.read((tx) =>
     renewedLease(tx, world.deps, lease.id, { incrementMs: HOUR_MS, limits: LIMITS }),
   );
-  const wish = { incrementMs: 2 * HOUR_MS, limits: LIMITS };
-  const renewed = await world.store.transact((tx) => renewLease(tx, world.deps, lease.id, wish, told));
+  const renewed = await world.renew(lease.id, 2 * HOUR_MS, told);
   assert.deepEqual([renewed.lease.expireTime, renewed.ttlMs], [lease.issueTime + HOUR_MS, HOUR_MS]);
   const later = await world.renew(lease.id, 2 * HOUR_MS);
   assert.equal(later.lease.expireTime, lease.issueTime + 2 * HOUR_MS);
@@ -107,22 +70,18 @@ test('a lease whose batch token has ended is not renewed', async () => {
   const lease = await world.register({ token: entry, ttlMs: 5 * HOUR_MS });
   assert.equal(lease.expireTime, entry.expireTime);
   // Only a row of another program could live longer than the token it belongs to.
-  await world.replace(lease, { expireTime: lease.expireTime + HOUR_MS });
+  await replace(world, lease, { expireTime: lease.expireTime + HOUR_MS });
   world.env.clock.setNow(lease.expireTime);
-  await assert.rejects(world.renew(lease.id), /cannot renew lease, no valid associated token/);
+  await assert.rejects(world.renew(lease.id, 2 * HOUR_MS), /cannot renew lease, no valid associated token/);
 });
 
 test('a lease that is revoked again has all its attempts again', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const lease = await world.register({ token: entry });
-  await world.replace(lease, { attempts: 6, irrevocable: true, revokeError: 'away' });
-  const broken: TokenDeps & { revokeSecret: RevokeSecret } = {
-    ...world.deps,
-    revokeSecret: async () => Promise.reject(badRequest('away')),
-  };
-  await world.store.transact((tx) => revokeLease(tx, broken, lease.id));
-  await expireDue(world.store, broken);
+  const lease = await world.register();
+  await replace(world, lease, { attempts: 6, irrevocable: true, revokeError: 'away' });
+  world.state.broken = true;
+  await world.store.transact((tx) => revokeLease(tx, world.deps, lease.id));
+  await expireDue(world.store, world.deps);
   const after = await world.lease(lease.id);
   assert.ok(after?.kind === 'secret');
   assert.deepEqual([after.attempts, after.irrevocable], [1, undefined]);
@@ -132,9 +91,8 @@ test('a token is renewed by its own period and within its own maxima', async () 
   const world = leaseWorld();
   const renewed = async (spec: Parameters<typeof world.create>[0], after = HOUR_MS / 2) => {
     const { entry } = await world.create(spec);
-    world.env.clock.setNow(world.env.clock.now() + after);
-    const wish = { incrementMs: 100 * HOUR_MS, limits: LIMITS };
-    const { entry: now } = await world.store.transact((tx) => renewToken(tx, world.deps, entry, wish));
+    world.pass(after);
+    const { entry: now } = await world.renewToken(entry, 100 * HOUR_MS);
     return [
       ((now.expireTime ?? 0) - entry.creationTime) / HOUR_MS,
       now.lastRenewalTime === world.env.clock.now(),
@@ -164,15 +122,13 @@ test('a prefix revocation resumes after the last secret scanned, and spares newe
   const options = { force: false };
   const first = await world.store.transact((tx) => revokePrefix(tx, world.deps, 'database', options));
   assert.deepEqual(first, { revoked: 100, more: true });
-  world.env.clock.setNow(world.env.clock.now() + 1);
+  world.pass(1);
   // Their ids come first, and there are more of them than a step scans.
   const newer = await world.register({ token: entry, path: 'database/a', ttlMs: 50 * HOUR_MS });
   for (let i = 0; i < 120; i++) {
     await world.register({ token: entry, path: 'database/a', ttlMs: 50 * HOUR_MS });
   }
-  for (let steps = 0; (await expireDue(world.store, world.deps)) > 0; steps++) {
-    assert.ok(steps < 1000, 'the expiry job does not end');
-  }
+  await world.expireAll();
   assert.equal(new Set(world.revoked).size, 350);
   assert.ok(await world.lease(newer.id));
   assert.equal(world.rows('local/lease/id/database/').length, 121);
@@ -182,17 +138,16 @@ test('a prefix revocation resumes after the last secret scanned, and spares newe
 
 test('a lease that is removed by force is gone after one attempt, whatever its engine says', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const lease = await world.register({ token: entry });
-  const broken = { ...world.deps, revokeSecret: async () => Promise.reject(badRequest('away')) };
+  const lease = await world.register();
+  world.state.broken = true;
   const revoke = (force: boolean) =>
-    world.store.transact((tx) => revokePrefix(tx, broken, 'database', { force }));
+    world.store.transact((tx) => revokePrefix(tx, world.deps, 'database', { force }));
   assert.deepEqual(await revoke(false), { revoked: 1, more: true });
   assert.equal((await world.lease(lease.id))?.expireTime, world.env.clock.now());
-  await expireDue(world.store, broken);
+  await expireDue(world.store, world.deps);
   assert.ok(await world.lease(lease.id), 'it is tried again');
   assert.deepEqual(await revoke(true), { revoked: 1, more: true });
-  await expireDue(world.store, broken);
+  await expireDue(world.store, world.deps);
   assert.deepEqual(world.rows('local/lease/id/database/'), []);
 });
 
@@ -207,14 +162,10 @@ test('the lease of an expired token is not found, even before the job has proces
 
 test('a slow renewal grants the whole increment, and so does the next one', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const { id } = await world.register({ token: entry });
+  const { id } = await world.register();
   const wish = { incrementMs: HOUR_MS, limits: LIMITS };
   const told = await world.store.read((tx) => renewedLease(tx, world.deps, id, wish));
   await world.env.clock.advance(3000);
-  assert.equal(
-    (await world.store.transact((tx) => renewLease(tx, world.deps, id, wish, told))).ttlMs,
-    HOUR_MS,
-  );
+  assert.equal((await world.renew(id, HOUR_MS, told)).ttlMs, HOUR_MS);
   assert.equal((await world.renew(id, 0)).ttlMs, HOUR_MS);
 });

@@ -2,19 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { REVOCATION_ROWS_MAX } from '../../base/limits.ts';
 import { authLeaseId } from '../tokens/keys.ts';
-import { revokeTree } from '../tokens/revoke.ts';
 import { HOUR_MS } from '../tokens/testing/world.ts';
 import { dueLeases } from './expiry.ts';
 import { putSecretLease, type SecretLease } from './lease.ts';
 import { irrevocableLeases, listLeases } from './list.ts';
 import { confirmLease } from './register.ts';
-import { intendRenewal, renewLease, renewToken } from './renew.ts';
+import { intendRenewal } from './renew.ts';
 import { revokeLease } from './revoke.ts';
-import { revokePrefix } from './revoke-prefix.ts';
 import { expireDue } from './testing/expire.ts';
-import { leaseWorld } from './testing/world.ts';
-
-const LIMITS = { defaultTtlMs: HOUR_MS, maxTtlMs: 10 * HOUR_MS };
+import { LIMITS, leaseWorld } from './testing/world.ts';
 
 test('a token has a lease under its creation path, and revoking either revokes the other', async () => {
   const world = leaseWorld();
@@ -25,7 +21,7 @@ test('a token has a lease under its creation path, and revoking either revokes t
   await world.store.transact((tx) => revokeLease(tx, world.deps, id));
   assert.equal(await world.lookup(a.text), undefined);
   const b = await world.create({ path: 'auth/userpass/login/ann' });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, b.entry.id));
+  await world.revoke(b.entry.id);
   assert.equal(await world.lease(authLeaseId(b.entry)), undefined);
   assert.deepEqual(world.rows('local/lease/'), []);
 });
@@ -65,7 +61,7 @@ test('the expiry job ends tokens with their children, cubbyholes and leases, and
   const parent = await world.create({ ttlMs: 1000 });
   const child = await world.create({ parent: parent.entry.id, ttlMs: HOUR_MS });
   const lease = await world.register({ token: child.entry, ttlMs: HOUR_MS });
-  world.env.clock.setNow(world.env.clock.now() + 1000);
+  world.pass(1000);
   await world.expireAll();
   assert.deepEqual(world.revoked, [lease.id]);
   assert.deepEqual(world.rows(''), ['local/token/salt']);
@@ -74,7 +70,7 @@ test('the expiry job ends tokens with their children, cubbyholes and leases, and
 test('a thousand tokens that expire together are deleted in bounded steps', async () => {
   const world = leaseWorld();
   for (let i = 0; i < 1000; i++) await world.create({ ttlMs: 1000 });
-  world.env.clock.setNow(world.env.clock.now() + 1000);
+  world.pass(1000);
   let steps = 0;
   for (let done = 1; done > 0; steps++) {
     done = await expireDue(world.store, world.deps);
@@ -88,7 +84,7 @@ test('a step that deleted rows reports that there may be more', async () => {
   const world = leaseWorld();
   const parent = await world.create();
   await world.create({ parent: parent.entry.id });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, parent.entry.id, 0));
+  await world.revoke(parent.entry.id, 0);
   assert.ok((await expireDue(world.store, world.deps)) > 0);
 });
 
@@ -106,12 +102,10 @@ test('a renewed lease ends at its new time', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 9 * HOUR_MS });
   const lease = await world.register({ token: entry, ttlMs: HOUR_MS });
-  world.env.clock.setNow(world.env.clock.now() + HOUR_MS - 1);
-  const { lease: renewed } = await world.store.transact((tx) =>
-    renewLease(tx, world.deps, lease.id, { incrementMs: 2 * HOUR_MS, limits: LIMITS }),
-  );
+  world.pass(HOUR_MS - 1);
+  const { lease: renewed } = await world.renew(lease.id, 2 * HOUR_MS);
   assert.equal(renewed.expireTime, world.env.clock.now() + 2 * HOUR_MS);
-  world.env.clock.setNow(world.env.clock.now() + HOUR_MS);
+  world.pass(HOUR_MS);
   await world.expireAll();
   assert.deepEqual(world.revoked, []);
   world.env.clock.setNow(renewed.expireTime);
@@ -122,32 +116,26 @@ test('a renewed lease ends at its new time', async () => {
 test('reasons for which a lease renewal is refused', async () => {
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const renew = (id: string) =>
-    world.store.transact((tx) => renewLease(tx, world.deps, id, { incrementMs: HOUR_MS, limits: LIMITS }));
+  const renew = (id: string) => world.renew(id, HOUR_MS);
   await assert.rejects(renew('database/creds/app/none'), /lease not found/);
   await assert.rejects(renew(authLeaseId(entry)), /tokens cannot be renewed through this endpoint/);
   const fixed = await world.register({ token: entry, renewable: false });
   await assert.rejects(renew(fixed.id), /lease is not renewable/);
   const ended = await world.register({ token: entry, ttlMs: 1000 });
-  world.env.clock.setNow(world.env.clock.now() + 1000);
+  world.pass(1000);
   await assert.rejects(renew(ended.id), /lease expired/);
   const orphaned = await world.register({ token: entry });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id));
+  await world.revoke(entry.id);
   await assert.rejects(renew(orphaned.id), /lease not found/);
 });
 
 test('renewals never extend a lease beyond its maximum TTL', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const lease = await world.register({ token: entry, ttlMs: HOUR_MS, maxTtlMs: 4 * HOUR_MS });
+  const lease = await world.register({ ttlMs: HOUR_MS, maxTtlMs: 4 * HOUR_MS });
   let last = lease;
   for (let i = 0; i < 7; i++) {
-    world.env.clock.setNow(world.env.clock.now() + HOUR_MS / 2);
-    last = (
-      await world.store.transact((tx) =>
-        renewLease(tx, world.deps, lease.id, { incrementMs: 3 * HOUR_MS, limits: LIMITS }),
-      )
-    ).lease;
+    world.pass(HOUR_MS / 2);
+    last = (await world.renew(lease.id, 3 * HOUR_MS)).lease;
     assert.ok(last.expireTime <= lease.issueTime + 4 * HOUR_MS);
   }
   assert.equal(last.expireTime, lease.issueTime + 4 * HOUR_MS);
@@ -159,21 +147,18 @@ test('a lease of a batch token ends with the batch token, renewed or not', async
   const batch = await world.create({ type: 'batch', ttlMs: HOUR_MS, parent: parent.entry.id });
   const lease = await world.register({ token: batch.entry, ttlMs: 5 * HOUR_MS });
   assert.equal(lease.expireTime, batch.entry.expireTime);
-  const { lease: renewed } = await world.store.transact((tx) =>
-    renewLease(tx, world.deps, lease.id, { incrementMs: 5 * HOUR_MS, limits: LIMITS }),
-  );
+  const { lease: renewed } = await world.renew(lease.id, 5 * HOUR_MS);
   assert.equal(renewed.expireTime, batch.entry.expireTime);
-  await world.store.transact((tx) => revokeTree(tx, world.deps, parent.entry.id));
+  await world.revoke(parent.entry.id);
   await world.expireAll();
   assert.deepEqual(world.revoked, [lease.id], 'it also ends with the parent');
 });
 
 test('token renewal: what is extended, and when it is refused', async () => {
   const world = leaseWorld();
-  const renew = (entry: Parameters<typeof renewToken>[2], incrementMs = 0) =>
-    world.store.transact((tx) => renewToken(tx, world.deps, entry, { incrementMs, limits: LIMITS }));
+  const renew = world.renewToken;
   const { entry, text } = await world.create({ ttlMs: HOUR_MS });
-  world.env.clock.setNow(world.env.clock.now() + HOUR_MS - 1);
+  world.pass(HOUR_MS - 1);
   const renewed = await renew(entry);
   assert.equal(renewed.entry.expireTime, world.env.clock.now() + HOUR_MS);
   assert.equal((await world.lookup(text))?.lastRenewalTime, world.env.clock.now());
@@ -186,17 +171,15 @@ test('token renewal: what is extended, and when it is refused', async () => {
   await assert.rejects(renew(root.entry), /invalid lease ID/);
   const batch = await world.create({ type: 'batch' });
   await assert.rejects(renew(batch.entry), /batch tokens cannot be renewed/);
-  await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id));
+  await world.revoke(entry.id);
   await assert.rejects(renew(entry), /token not found/);
 });
 
 test('a token that was renewed is not ended at its old time', async () => {
   const world = leaseWorld();
   const { entry, text } = await world.create({ ttlMs: 1000 });
-  await world.store.transact((tx) =>
-    renewToken(tx, world.deps, entry, { incrementMs: HOUR_MS, limits: LIMITS }),
-  );
-  world.env.clock.setNow(world.env.clock.now() + 5000);
+  await world.renewToken(entry, HOUR_MS);
+  world.pass(5000);
   await world.expireAll();
   assert.ok(await world.lookup(text));
 });
@@ -215,16 +198,13 @@ test('after the clock goes back, a renewal grants no more than the maximum since
   const world = leaseWorld();
   const { entry } = await world.create({ ttlMs: HOUR_MS });
   world.env.clock.setNow(entry.creationTime - 5 * HOUR_MS);
-  const { entry: renewed } = await world.store.transact((tx) =>
-    renewToken(tx, world.deps, entry, { incrementMs: 1000 * HOUR_MS, limits: LIMITS }),
-  );
+  const { entry: renewed } = await world.renewToken(entry, 1000 * HOUR_MS);
   assert.ok((renewed.expireTime ?? Number.POSITIVE_INFINITY) <= entry.creationTime + LIMITS.maxTtlMs);
 });
 
 test('a failing revocation is tried six times with backoff, then listed and still retried', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const lease = await world.register({ token: entry, ttlMs: 1000 });
+  const lease = await world.register({ ttlMs: 1000 });
   world.state.broken = true;
   const waits: number[] = [];
   world.env.clock.setNow(lease.expireTime);
@@ -244,19 +224,14 @@ test('a failing revocation is tried six times with backoff, then listed and stil
     given.map(({ id, mountPath, revokeError }) => [id, mountPath, revokeError]),
     [[lease.id, 'database/', 'the database is away']],
   );
-  world.env.clock.setNow(world.env.clock.now() + 90 * HOUR_MS);
+  world.pass(90 * HOUR_MS);
   await world.expireAll();
   assert.partialDeepStrictEqual(await world.lease(lease.id), {
     attempts: 7,
     irrevocable: true,
     retryTime: world.env.clock.now() + 600_000,
   });
-  assert.deepEqual(
-    await world.store.transact((tx) =>
-      revokePrefix(tx, world.deps, 'database/', { force: true, leasesMax: 50 }),
-    ),
-    { revoked: 1, more: true },
-  );
+  assert.deepEqual(await world.revokePrefix('database/', 50, true), { revoked: 1, more: true });
   await world.expireAll();
   assert.deepEqual(
     world.rows('local/lease/').filter((key) => key.includes('database')),
@@ -266,8 +241,7 @@ test('a failing revocation is tried six times with backoff, then listed and stil
 
 test('a lease that waits for its next attempt is tried at once when it is revoked', async () => {
   const world = leaseWorld();
-  const { entry } = await world.create({ ttlMs: 100 * HOUR_MS });
-  const lease = await world.register({ token: entry, ttlMs: 1000 });
+  const lease = await world.register({ ttlMs: 1000 });
   world.state.broken = true;
   world.env.clock.setNow(lease.expireTime);
   await world.expireAll();
@@ -313,7 +287,7 @@ test('a token that replaces an expired one is not revoked in its place', async (
       transactions += 1;
       // Between the scan for due leases and their revocation.
       if (transactions === 1) {
-        await world.store.transact((tx) => revokeTree(tx, world.deps, due.entry.id));
+        await world.revoke(due.entry.id);
         await world.create({ text: 'mine' });
       }
       return world.store.transact(work);
@@ -353,7 +327,7 @@ test('all leases of a revoked token end, also those beyond one step', async () =
   for (let i = 0; i < REVOCATION_ROWS_MAX / 5 + 50; i++) {
     made.push((await world.register({ token: entry, path: `database/creds/${i}` })).id);
   }
-  await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id));
+  await world.revoke(entry.id);
   await world.expireAll();
   assert.deepEqual([...world.revoked].sort(), made.sort());
   assert.deepEqual(world.rows(''), ['local/token/salt']);
@@ -364,21 +338,18 @@ test('a prefix revocation revokes what is under the prefix and nothing else', as
   const ann = await world.create({ path: 'auth/userpass/login/ann' });
   const bob = await world.create({ path: 'auth/userpass/login/bob' });
   const other = await world.create({ path: 'auth/userpass2/login/ann' });
-  await world.store.transact((tx) =>
-    revokePrefix(tx, world.deps, 'auth/userpass', { force: false, leasesMax: 50 }),
-  );
+  await world.revokePrefix('auth/userpass', 50);
   assert.equal(await world.lookup(ann.text), undefined);
   assert.equal(await world.lookup(bob.text), undefined);
   assert.ok(await world.lookup(other.text));
   const one = authLeaseId(other.entry);
-  await world.store.transact((tx) => revokePrefix(tx, world.deps, one, { force: false, leasesMax: 50 }));
+  await world.revokePrefix(one, 50);
   assert.equal(await world.lookup(other.text), undefined);
 });
 
 test('a prefix with more leases than a transaction takes is ended by the job, without newer ones', async () => {
   const world = leaseWorld();
-  const made = [];
-  for (let i = 0; i < 300; i++) made.push(await world.create({ path: 'auth/userpass/login/ann' }));
+  const made = await world.createMany(300, { path: 'auth/userpass/login/ann' });
   // Of the token whose lease comes last.
   const last =
     made
@@ -386,14 +357,12 @@ test('a prefix with more leases than a transaction takes is ended by the job, wi
       .sort()
       .at(-1) ?? '';
   const offspring = await world.create({ parent: last });
-  const { more, revoked } = await world.store.transact((tx) =>
-    revokePrefix(tx, world.deps, 'auth/userpass/', { force: false, leasesMax: 50 }),
-  );
+  const { more, revoked } = await world.revokePrefix('auth/userpass/', 50);
   assert.deepEqual([more, revoked], [true, 50]);
   assert.equal(world.rows('local/token/id/').length, 250 + 1, 'most are still stored');
   for (const { text } of made) assert.equal(await world.lookup(text), undefined, 'and all are dead');
   assert.equal(await world.lookup(offspring.text), undefined, 'with their children');
-  world.env.clock.setNow(world.env.clock.now() + 1);
+  world.pass(1);
   const newer = await world.create({ path: 'auth/userpass/login/ann' });
   await world.expireAll();
   for (const { text } of made) assert.equal(await world.lookup(text), undefined);
@@ -409,9 +378,7 @@ test('two concurrent prefix revocations both take effect immediately', async () 
     for (let i = 0; i < 60; i++) made.push(await world.create({ path: `auth/${mount}/login/ann` }));
   }
   for (const mount of ['one', 'two']) {
-    const { more } = await world.store.transact((tx) =>
-      revokePrefix(tx, world.deps, `auth/${mount}/`, { force: false, leasesMax: 50 }),
-    );
+    const { more } = await world.revokePrefix(`auth/${mount}/`, 50);
     assert.equal(more, true);
   }
   assert.equal(world.rows('local/token/id/').length, 20, 'some are still stored');

@@ -5,6 +5,7 @@ import { putJson } from '../../storage/barrier/json-entry.ts';
 import { tokenWorld } from '../tokens/testing/world.ts';
 import { registerLease } from './register.ts';
 import { expireDue } from './testing/expire.ts';
+import { SECRET } from './testing/world.ts';
 import { startTidy } from './tidy.ts';
 
 test('tidying removes index rows that point to nothing and keeps all others', async () => {
@@ -13,17 +14,7 @@ test('tidying removes index rows that point to nothing and keeps all others', as
   await world.create({ parent: parent.entry.id });
   await world.create({ policies: ['root'], ttlMs: 0 });
   await world.store.transact(async (tx) =>
-    registerLease(tx, world.deps, {
-      path: 'database/creds/app',
-      mountPath: 'database/',
-      mountType: 'database',
-      storage: 'shared/logical/database/',
-      token: parent.entry,
-      ttlMs: 60_000,
-      maxTtlMs: 0,
-      renewable: true,
-      internal: {},
-    }),
+    registerLease(tx, world.deps, { ...SECRET, token: parent.entry, ttlMs: 60_000 }),
   );
   const before = world.rows('');
   const gone = 'f'.repeat(64);

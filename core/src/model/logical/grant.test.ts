@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
 import type { MountConfig, MountEntry } from '../mounts/mount.ts';
 import { DEFAULT_CONFIG } from '../mounts/table.ts';
 import { type GrantContext, grantToSpec } from './grant.ts';
@@ -25,20 +26,7 @@ const GRANT: Grant = {
 };
 
 function mount(tokenType: MountConfig['tokenType'] = 'default-service', path = 'userpass/'): MountEntry {
-  return {
-    table: 'auth',
-    path,
-    type: 'userpass',
-    description: '',
-    uuid: 'u',
-    accessor: 'auth_userpass_1',
-    local: false,
-    sealWrap: false,
-    externalEntropyAccess: false,
-    options: null,
-    config: { ...DEFAULT_CONFIG, tokenType },
-    runningVersion: '',
-  };
+  return { ...TEST_MOUNT, path, type: 'userpass', uuid: 'u', config: { ...DEFAULT_CONFIG, tokenType } };
 }
 
 function grant(change: Partial<Grant> = {}, context: Partial<GrantContext> = {}) {

@@ -5,6 +5,7 @@ import { utf8 } from '../../base/bytes.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import type { Json } from '../logical/request.ts';
 import { createDefaultMounts } from './builtin.ts';
 import { deleteRemovedMounts } from './deletions.ts';
 import { addMount, type MountDeps, type MountInput, moveMount, removeMount } from './lifecycle.ts';
@@ -53,85 +54,56 @@ test('every wrong mount is refused in Vault’s words and changes nothing', asyn
   const { store, add } = await world();
   await add('in/use', 'kv');
   const before = store.dump();
-  const cases: [string, string, Partial<MountInput>, string][] = [
-    ['in/use', 'kv', {}, '400 path is already in use at in/use/'],
-    ['in', 'kv', {}, '400 path is already in use at in/use/'],
-    ['in/use/below', 'kv', {}, '400 path is already in use at in/use/'],
-    ['sys', 'kv', {}, '400 cannot mount "sys/"'],
-    ['auth/x', 'kv', {}, '400 cannot mount "auth/x/"'],
-    ['cubbyhole/x', 'kv', {}, '400 cannot mount "cubbyhole/x/"'],
-    ['identity', 'kv', {}, '400 cannot mount "identity/"'],
-    ['audit/x', 'kv', {}, '400 cannot mount "audit/x/"'],
-    ['x', 'cubbyhole', {}, '400 mount type of "cubbyhole" is not mountable'],
-    ['x', 'system', {}, '400 mount type of "system" is not mountable'],
-    ['x', '', {}, '400 backend type must be specified as a string'],
+  const paths: [string, string][] = [
+    ['in/use', '400 path is already in use at in/use/'],
+    ['in', '400 path is already in use at in/use/'],
+    ['in/use/below', '400 path is already in use at in/use/'],
+    ['sys', '400 cannot mount "sys/"'],
+    ['auth/x', '400 cannot mount "auth/x/"'],
+    ['cubbyhole/x', '400 cannot mount "cubbyhole/x/"'],
+    ['identity', '400 cannot mount "identity/"'],
+    ['audit/x', '400 cannot mount "audit/x/"'],
+    ['', '400 backend path must be specified'],
+    ['a//b', "400 path 'a//b/' does not match cleaned path 'a/b/'"],
+    ['a/../b', "400 path 'a/../b/' does not match cleaned path 'b/'"],
+    ['../b', '400 relative paths not supported'],
+    ['.', '400 relative paths not supported'],
+    ['a\u0000b', '400 path cannot contain non-printable characters'],
+    ['a\u202eb', '400 path cannot contain non-printable characters'],
+    ['a\nb', '400 path cannot contain non-printable characters'],
+    [' a', '400 path cannot contain trailing whitespace'],
+  ];
+  const types: [string, Partial<MountInput>, string][] = [
+    ['cubbyhole', {}, '400 mount type of "cubbyhole" is not mountable'],
+    ['system', {}, '400 mount type of "system" is not mountable'],
+    ['', {}, '400 backend type must be specified as a string'],
     [
-      'x',
       'transform',
       {},
       '400 plugin not found in the catalog: transform; not in Holdfast: keep a Vault or OpenBao server for it alongside this one',
     ],
-    ['x', 'userpass', {}, '400 plugin not found in the catalog: userpass'],
-    ['x', 'plugin', {}, '400 plugin_name must be provided for plugin backend'],
-    ['x', 'plugin', { pluginName: 'magic' }, '400 plugin not found in the catalog: magic'],
+    ['userpass', {}, '400 plugin not found in the catalog: userpass'],
+    ['plugin', {}, '400 plugin_name must be provided for plugin backend'],
+    ['plugin', { pluginName: 'magic' }, '400 plugin not found in the catalog: magic'],
+    ['magic', { options: { version: '2' } }, '400 secrets engine "magic" does not allow setting a version'],
+    ['kv', { options: { version: '3' } }, '400 unsupported version 3 of secrets engine "kv"'],
+  ];
+  const configs: [Json, string][] = [
+    [{ default_lease_ttl: 'soon' }, '400 unable to parse default TTL of soon: invalid duration'],
+    [{ max_lease_ttl: '-1h' }, '400 unable to parse max TTL of -1h: invalid duration'],
     [
-      'x',
-      'magic',
-      { options: { version: '2' } },
-      '400 secrets engine "magic" does not allow setting a version',
-    ],
-    ['x', 'kv', { options: { version: '3' } }, '400 unsupported version 3 of secrets engine "kv"'],
-    ['', 'kv', {}, '400 backend path must be specified'],
-    ['a//b', 'kv', {}, "400 path 'a//b/' does not match cleaned path 'a/b/'"],
-    ['a/../b', 'kv', {}, "400 path 'a/../b/' does not match cleaned path 'b/'"],
-    ['../b', 'kv', {}, '400 relative paths not supported'],
-    ['.', 'kv', {}, '400 relative paths not supported'],
-    ['a\u0000b', 'kv', {}, '400 path cannot contain non-printable characters'],
-    ['a\u202eb', 'kv', {}, '400 path cannot contain non-printable characters'],
-    ['a\nb', 'kv', {}, '400 path cannot contain non-printable characters'],
-    [' a', 'kv', {}, '400 path cannot contain trailing whitespace'],
-    [
-      'x',
-      'kv',
-      { config: { default_lease_ttl: 'soon' } },
-      '400 unable to parse default TTL of soon: invalid duration',
-    ],
-    ['x', 'kv', { config: { max_lease_ttl: '-1h' } }, '400 unable to parse max TTL of -1h: invalid duration'],
-    [
-      'x',
-      'kv',
-      { config: { default_lease_ttl: '2h', max_lease_ttl: '1h' } },
+      { default_lease_ttl: '2h', max_lease_ttl: '1h' },
       '400 given default lease TTL greater than given max lease TTL',
     ],
-    [
-      'x',
-      'kv',
-      { config: { default_lease_ttl: '25h' } },
-      '400 given default lease TTL greater than system max lease TTL of 86400',
-    ],
-    ['x', 'kv', { config: { listing_visibility: 'all' } }, '400 invalid listing_visibility all'],
-    [
-      'x',
-      'kv',
-      { config: { force_no_cache: 'yes' } },
-      '400 unable to convert given mount config information',
-    ],
-    [
-      'x',
-      'kv',
-      { config: { plugin_version: 'v9.9.9' } },
-      '400 cannot select non-builtin version of secrets plugin kv',
-    ],
-    [
-      'x',
-      'kv',
-      { config: { plugin_version: 'new' } },
-      '400 version "new" is not a valid semantic version: Malformed version',
-    ],
+    [{ default_lease_ttl: '25h' }, '400 given default lease TTL greater than system max lease TTL of 86400'],
+    [{ listing_visibility: 'all' }, '400 invalid listing_visibility all'],
+    [{ force_no_cache: 'yes' }, '400 unable to convert given mount config information'],
+    [{ plugin_version: 'v9.9.9' }, '400 cannot select non-builtin version of secrets plugin kv'],
+    [{ plugin_version: 'new' }, '400 version "new" is not a valid semantic version: Malformed version'],
   ];
-  for (const [path, type, more, expected] of cases) {
-    assert.equal(await refusal(add(path, type, more)), expected, `${path} ${type}`);
-  }
+  for (const [path, expected] of paths) assert.equal(await refusal(add(path, 'kv')), expected, path);
+  for (const [type, more, expected] of types) assert.equal(await refusal(add('x', type, more)), expected);
+  for (const [config, expected] of configs) assert.equal(await refusal(add('x', 'kv', { config })), expected);
   assert.deepEqual(store.dump(), before);
 });
 
@@ -393,25 +365,15 @@ test('a mount keeps what a tune or a move does not name', async () => {
   const tuned = (await tune('auth/people/', { description: 'second' })).mount;
   assert.deepEqual(tuned, { ...made, description: 'second' });
   assert.deepEqual(await move('auth/people', 'auth/humans'), { ...tuned, path: 'humans/' });
-  const changed = (
-    await tune('auth/humans/', {
-      auditNonHmacRequestKeys: ['e'],
-      auditNonHmacResponseKeys: ['f'],
-      passthroughRequestHeaders: ['g'],
-      allowedResponseHeaders: ['h'],
-      tokenType: 'service',
-      listingVisibility: 'hidden',
-    })
-  ).mount.config;
-  assert.deepEqual(changed, {
-    ...tuned.config,
+  const tuning = {
     auditNonHmacRequestKeys: ['e'],
     auditNonHmacResponseKeys: ['f'],
     passthroughRequestHeaders: ['g'],
     allowedResponseHeaders: ['h'],
     tokenType: 'service',
     listingVisibility: 'hidden',
-  });
+  };
+  assert.deepEqual((await tune('auth/humans/', tuning)).mount.config, { ...tuned.config, ...tuning });
 });
 
 test('a move ends the leases below the old path', async () => {

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { utf8 } from '../../base/bytes.ts';
-import { systemNode } from '../../requests/system/testing/system-node.ts';
+import { openNode } from '../../requests/system/testing/system-node.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
@@ -18,8 +18,7 @@ const WRITTEN: Record<string, string> = JSON.parse(
 const MOUNTS: readonly MountEntry[] = Object.values(WRITTEN).flatMap((list) => JSON.parse(list));
 
 async function newStore() {
-  const { barrier, open } = await systemNode();
-  await open();
+  const { barrier } = (await openNode()).node;
   barrier.setCaching(true);
   return barrier;
 }

@@ -14,18 +14,27 @@ import { readPolicy } from './policy.ts';
 const memory = new Memory();
 const read = (path: string) => ({ operation: 'read' as const, path, body: {}, wrapTtlMs: undefined });
 
-test('a changed policy holds from its commit on, a deleted one no more', async () => {
+function world() {
   const store = mapStore();
+  return {
+    store,
+    put: (name: string, text: string) => store.transact((tx) => putPolicy(tx, name, text)),
+    remove: (name: string) => store.transact((tx) => deletePolicy(tx, name)),
+  };
+}
+
+test('a changed policy holds from its commit on, a deleted one no more', async () => {
+  const { store, put, remove } = world();
   const allowed = async () =>
     (await store.read((tx) => loadAcl(tx, memory, ['p', 'missing'], undefined))).decide(read('a')).allowed;
   assert.equal(await allowed(), false);
-  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["read"] }'));
+  await put('p', 'path "a" { capabilities = ["read"] }');
   assert.equal(await allowed(), true);
-  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["deny"] }'));
+  await put('p', 'path "a" { capabilities = ["deny"] }');
   assert.equal(await allowed(), false);
-  await store.transact((tx) => putPolicy(tx, 'p', 'path "a" { capabilities = ["read"] }'));
+  await put('p', 'path "a" { capabilities = ["read"] }');
   assert.equal(await allowed(), true);
-  await store.transact((tx) => deletePolicy(tx, 'P'));
+  await remove('P');
   assert.equal(await allowed(), false);
 });
 
@@ -39,10 +48,8 @@ test('all names are listed, however many there are', async () => {
 });
 
 test('a templated set is compiled for each identity', async () => {
-  const store = mapStore();
-  await store.transact((tx) =>
-    putPolicy(tx, 'p', 'path "{{identity.entity.name}}" { capabilities = ["read"] }'),
-  );
+  const { store, put } = world();
+  await put('p', 'path "{{identity.entity.name}}" { capabilities = ["read"] }');
   const identity = (name: string) => ({ entity: { id: name, name, metadata: {}, aliases: [] }, groups: [] });
   const may = async (name: string, path: string) =>
     (await store.read((tx) => loadAcl(tx, memory, ['p'], identity(name)))).decide(read(path)).allowed;
@@ -62,43 +69,31 @@ test('CVE-2025-5999: root counts only alone; beside other names it grants nothin
 });
 
 test('names are folded to lower case, and built-in policies are guarded', async () => {
-  const store = mapStore();
+  const { store, put, remove } = world();
   await store.transact(createDefaultPolicies);
   const rules = 'path "a" { capabilities = ["read"] }';
-  await store.transact((tx) => putPolicy(tx, 'My/Policy', rules));
+  await put('My/Policy', rules);
   assert.deepEqual(await store.read((tx) => getPolicy(tx, 'MY/policy')), { name: 'my/policy', text: rules });
   assert.deepEqual(await store.read((tx) => listPolicies(tx)), ['default', 'my/policy', 'root']);
   assert.deepEqual(await store.read((tx) => getPolicy(tx, 'root')), { name: 'root', text: '' });
   for (const name of ['root', 'ROOT', ' root ']) {
-    await assert.rejects(
-      store.transact((tx) => putPolicy(tx, name, rules)),
-      isRefusal(400, 'cannot update "root" policy'),
-    );
-    await assert.rejects(
-      store.transact((tx) => deletePolicy(tx, name)),
-      isRefusal(400, 'cannot delete "root" policy'),
-    );
+    await assert.rejects(put(name, rules), isRefusal(400, 'cannot update "root" policy'));
+    await assert.rejects(remove(name), isRefusal(400, 'cannot delete "root" policy'));
   }
   await assert.rejects(
-    store.transact((tx) => putPolicy(tx, 'response-wrapping', rules)),
+    put('response-wrapping', rules),
     isRefusal(400, 'cannot update "response-wrapping" policy'),
   );
-  await assert.rejects(
-    store.transact((tx) => deletePolicy(tx, 'default')),
-    isRefusal(400, 'cannot delete default policy'),
-  );
-  await assert.rejects(
-    store.transact((tx) => putPolicy(tx, 'p', 'path "a" {')),
-    /failed to parse policy/,
-  );
+  await assert.rejects(remove('default'), isRefusal(400, 'cannot delete default policy'));
+  await assert.rejects(put('p', 'path "a" {'), /failed to parse policy/);
   assert.equal(await store.read((tx) => getPolicy(tx, 'p')), undefined);
 });
 
 test("the operator's own default policy survives createDefaultPolicies", async () => {
-  const store = mapStore();
+  const { store, put } = world();
   await store.transact(createDefaultPolicies);
   assert.equal((await store.read((tx) => getPolicy(tx, 'default')))?.text, DEFAULT_POLICY);
-  await store.transact((tx) => putPolicy(tx, 'default', 'path "a" {}'));
+  await put('default', 'path "a" {}');
   await store.transact(createDefaultPolicies);
   assert.equal((await store.read((tx) => getPolicy(tx, 'default')))?.text, 'path "a" {}');
 });
@@ -208,9 +203,9 @@ test('long policies are parsed one at a time, and a short one does not wait for 
 });
 
 test('a request is charged for the policies that it compiles, and for its lookups only under huge ones', async () => {
-  const store = mapStore();
+  const { store, put } = world();
   const rules = Array.from({ length: 5000 }, (_, n) => `path "team-${n}/*" { capabilities = ["read"] }`);
-  await store.transact((tx) => putPolicy(tx, 'p', rules.join('\n')));
+  await put('p', rules.join('\n'));
   const charges = new Charges({ monotonic: () => 0 }, 2 ** 30);
   const charge = new Charge(charges, '127.0.0.1');
   charge.hold();

@@ -43,7 +43,7 @@ test('a token expires exactly at its expiry time, and not a millisecond before',
 test('a root token never expires and carries root alone', async () => {
   const world = tokenWorld();
   const text = await world.store.transact((tx) => createRootToken(tx, world.deps));
-  world.env.clock.setNow(world.env.clock.now() + 1000 * 365 * 24 * HOUR_MS);
+  world.pass(1000 * 365 * 24 * HOUR_MS);
   const entry = await world.lookup(text);
   assert.deepEqual(entry?.policies, ['root']);
   assert.equal(entry?.expireTime, undefined);

@@ -6,7 +6,7 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import type { Tx } from '../../storage/barrier/store.ts';
 import { cubbyholePrefix, revokedKey, tokenKey } from './keys.ts';
 import { listAccessors, lookupByAccessor, type RevokedToken } from './lookup.ts';
-import { cleanRevoked, revokedTokens, revokeOrphan, revokeTree } from './revoke.ts';
+import { cleanRevoked, revokedTokens, revokeOrphan } from './revoke.ts';
 import { addRevokedPrefix, dropRevokedPrefix, revokedPrefixes } from './revoked-prefixes.ts';
 import { tokenWorld } from './testing/world.ts';
 
@@ -36,7 +36,7 @@ test('a small tree is dead and gone with the revoking transaction', async () => 
   const root = await world.create();
   const child = await world.create({ parent: root.entry.id });
   const other = await world.create();
-  await world.store.transact((tx) => revokeTree(tx, world.deps, root.entry.id));
+  await world.revoke(root.entry.id);
   assert.equal(await world.lookup(root.text), undefined);
   assert.equal(await world.lookup(child.text), undefined);
   assert.ok(await world.lookup(other.text));
@@ -51,7 +51,7 @@ test('revoking an unknown token reports that and writes nothing', async () => {
   const world = tokenWorld();
   await world.create();
   const before = world.rows('');
-  assert.equal(await world.store.transact((tx) => revokeTree(tx, world.deps, 'f'.repeat(64))), false);
+  assert.equal(await world.revoke('f'.repeat(64)), false);
   assert.equal(await world.store.transact((tx) => revokeOrphan(tx, world.deps, 'f'.repeat(64))), false);
   assert.deepEqual(world.rows(''), before);
 });
@@ -59,12 +59,9 @@ test('revoking an unknown token reports that and writes nothing', async () => {
 test('a wide and deep tree is revoked at once; its rows are deleted in bounded steps', async () => {
   const world = tokenWorld();
   const root = await world.create();
-  const children = [];
-  for (let i = 0; i < 3 * REVOCATION_INLINE_ROWS_MAX; i++) {
-    children.push(await world.create({ parent: root.entry.id }));
-  }
+  const children = await world.createMany(3 * REVOCATION_INLINE_ROWS_MAX, { parent: root.entry.id });
   const grandchild = await world.create({ parent: children[99]?.entry.id ?? '' });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, root.entry.id));
+  await world.revoke(root.entry.id);
   for (const { text } of [root, ...children, grandchild]) assert.equal(await world.lookup(text), undefined);
   assert.ok(world.rows('local/token/id/').length > 100, 'the revoking transaction did not remove everything');
   const steps = await cleanAll(world);
@@ -75,8 +72,7 @@ test('a wide and deep tree is revoked at once; its rows are deleted in bounded s
 test('revoke-orphan leaves the children alive, before and after the cleaning', async () => {
   const world = tokenWorld();
   const root = await world.create();
-  const children = [];
-  for (let i = 0; i < 50; i++) children.push(await world.create({ parent: root.entry.id }));
+  const children = await world.createMany(50, { parent: root.entry.id });
   const batch = await world.create({ parent: root.entry.id, type: 'batch' });
   await world.store.transact((tx) => revokeOrphan(tx, world.deps, root.entry.id));
   for (const { text } of children) assert.ok(await world.lookup(text));
@@ -94,7 +90,7 @@ test('a token whose grandparent is revoked is dead, and stays dead while the mid
   const a = await world.create();
   const b = await world.create({ parent: a.entry.id });
   const c = await world.create({ parent: b.entry.id });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, a.entry.id));
+  await world.revoke(a.entry.id);
   for (;;) {
     assert.equal(await world.lookup(b.text), undefined);
     assert.equal(await world.lookup(c.text), undefined);
@@ -122,7 +118,7 @@ test('revoking a token deletes its cubbyhole', async () => {
   await world.store.transact(async (tx) => {
     for (let i = 0; i < 500; i++) tx.put(`${cubbyholePrefix(entry.id)}a/${i}`, utf8('secret'));
   });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id));
+  await world.revoke(entry.id);
   await cleanAll(world);
   assert.deepEqual(world.rows('local/cubbyhole/'), []);
 });
@@ -130,9 +126,8 @@ test('revoking a token deletes its cubbyhole', async () => {
 test('a custom id cannot be reused while its old tree is being cleaned up', async () => {
   const world = tokenWorld();
   const old = await world.create({ text: 'mine' });
-  const children = [];
-  for (let i = 0; i < 100; i++) children.push(await world.create({ parent: old.entry.id }));
-  await world.store.transact((tx) => revokeTree(tx, world.deps, old.entry.id));
+  const children = await world.createMany(100, { parent: old.entry.id });
+  await world.revoke(old.entry.id);
   await assert.rejects(world.create({ text: 'mine' }), /duplicate ID/);
   await cleanAll(world);
   await world.create({ text: 'mine' });
@@ -143,20 +138,19 @@ test('accessors of revoked tokens are no longer listed', async () => {
   const world = tokenWorld();
   const a = await world.create();
   const b = await world.create();
-  await world.store.transact((tx) => revokeTree(tx, world.deps, a.entry.id));
+  await world.revoke(a.entry.id);
   assert.deepEqual(await world.store.read((tx) => listAccessors(tx)), [b.entry.accessor]);
 });
 
 test("the accessor of an expired token, or of a revoked token's descendant, finds nothing, before or after cleanup", async () => {
   const world = tokenWorld();
   const root = await world.create();
-  const children = [];
-  for (let i = 0; i < 100; i++) children.push(await world.create({ parent: root.entry.id }));
+  const children = await world.createMany(100, { parent: root.entry.id });
   const short = await world.create({ ttlMs: 1000 });
   const found = async ({ entry }: typeof root) =>
     (await world.store.read((tx) => lookupByAccessor(tx, world.deps, entry.accessor)))?.id;
   for (const token of [root, short, ...children]) assert.equal(await found(token), token.entry.id);
-  await world.store.transact((tx) => revokeTree(tx, world.deps, root.entry.id));
+  await world.revoke(root.entry.id);
   world.env.clock.setNow(short.entry.expireTime ?? 0);
   assert.ok(world.rows('local/token/accessor/').length > 50, 'most rows are still there');
   for (const token of [root, short, ...children]) assert.equal(await found(token), undefined);
@@ -188,7 +182,7 @@ test('a step that ends children and empties a cubbyhole stays within its rows', 
   await world.store.transact(async (tx) => {
     for (let i = 0; i < 300; i++) tx.put(`${cubbyholePrefix(entry.id)}${i}`, utf8('x'));
   });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id, 0));
+  await world.revoke(entry.id, 0);
   await cleanAll(world);
   assert.deepEqual(world.rows(''), ['local/token/salt']);
 });
@@ -200,7 +194,7 @@ test('a step reports how many rows it used, so that later steps stay within thei
   await world.store.transact(async (tx) => {
     for (let i = 0; i < 3; i++) tx.put(`${cubbyholePrefix(entry.id)}${i}`, utf8('x'));
   });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, entry.id, 0));
+  await world.revoke(entry.id, 0);
   const step = await world.store.transact((tx) => cleanStep(tx, entry.id, 100));
   assert.deepEqual(step, { rows: 2 * 6 + 3, done: true });
 });
@@ -232,7 +226,7 @@ test('a revoked child leaves no row below its parent, which lives on', async () 
   const parent = await world.create();
   const before = world.rows('');
   const child = await world.create({ parent: parent.entry.id });
-  await world.store.transact((tx) => revokeTree(tx, world.deps, child.entry.id));
+  await world.revoke(child.entry.id);
   assert.deepEqual(world.rows(''), before);
   assert.ok(await world.lookup(parent.text));
 });

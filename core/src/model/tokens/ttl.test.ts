@@ -83,14 +83,7 @@ test('past the maximum nothing is granted', () => {
 
 test('the maximum passes at its millisecond, though Vault counts in whole seconds', () => {
   const limits = { defaultTtlMs: 1000, maxTtlMs: 1500 };
-  const wish = {
-    incrementMs: 0,
-    backendTtlMs: 0,
-    backendMaxTtlMs: 0,
-    explicitMaxTtlMs: 0,
-    periodMs: 0,
-    startTime: 0,
-  };
+  const wish = { ...NOTHING, startTime: 0 };
   assert.equal(calculateTtl(limits, wish, 1499).expireTime, 1500);
   for (const now of [1500, 1999]) {
     assert.throws(() => calculateTtl(limits, wish, now), /past the max TTL, cannot renew/, String(now));

@@ -187,7 +187,7 @@ test('a wrapping token without a response, or without its record, returns nothin
 test('after its TTL a wrapping token gives nothing', async () => {
   const world = wrappingWorld();
   const { token } = await world.wrap({ ttlMs: 300_000 });
-  world.env.clock.setNow(world.env.clock.now() + 300_000);
+  world.pass(300_000);
   await assert.rejects(world.unwrap(token), isRefusal(INVALID));
 });
 
@@ -210,11 +210,11 @@ test('lookup shows the creation details without consuming the token', async () =
 test('rewrapping revokes the old token and keeps the response, TTL and path', async () => {
   const world = wrappingWorld();
   const old = await world.wrap({ ttlMs: 300_000, creationPath: 'secret/data/a' });
-  world.env.clock.setNow(world.env.clock.now() + 200_000);
+  world.pass(200_000);
   const renewed = await world.store.transact((tx) => rewrap(tx, world.deps, old.token));
   assert.deepEqual([renewed.ttl, renewed.creation_path], [300, 'secret/data/a']);
   await assert.rejects(world.unwrap(old.token), isRefusal(INVALID));
-  world.env.clock.setNow(world.env.clock.now() + 200_000);
+  world.pass(200_000);
   assert.deepEqual(JSON.parse(JSON.stringify(await world.unwrap(renewed.token))), ENVELOPE);
 });
 

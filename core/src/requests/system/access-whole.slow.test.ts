@@ -1,31 +1,10 @@
 /** Logging in, policies, identity and audit through the whole pipeline. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { userpassRoutes } from '../../backends/auth/userpass/backend.ts';
-import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
-import { identityRoutes } from '../../backends/engines/identity/routes.ts';
-import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
-import { auditTo, clientOf, systemNode } from './testing/system-node.ts';
-
-type Body = {
-  readonly data: Record<string, unknown>;
-  readonly auth: Record<string, unknown>;
-  readonly errors: readonly string[];
-  readonly [member: string]: unknown;
-};
+import { auditTo, openNode } from './testing/system-node.ts';
 
 async function node() {
-  const made = await systemNode({}, [
-    ...tokenRoutes,
-    ...userpassRoutes,
-    ...cubbyholeRoutes,
-    ...identityRoutes,
-    ...kvV1Routes,
-    ...kvV2Routes,
-  ]);
-  const { rootToken } = await made.open();
+  const { node: made, ask } = await openNode();
   const lines: string[] = [];
   let broken = false;
   await auditTo(made, async (line) => {
@@ -33,7 +12,6 @@ async function node() {
     lines.push(line);
   });
 
-  const ask = clientOf<Body>(made, rootToken);
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv' } });
   await ask('update', 'sys/auth/userpass', { body: { type: 'userpass' } });
   const policy = (name: string, hcl: string) =>
@@ -41,21 +19,13 @@ async function node() {
   const user = (name: string, body: Record<string, unknown> = {}) =>
     ask('update', `auth/userpass/users/${name}`, { body: { password: 'correct horse', ...body } });
   const login = async (name: string, password = 'correct horse') => {
-    const answer = await made.ask('update', `auth/userpass/login/${name}`, { body: { password } });
-    const body = answer.body as Body;
-    return { status: answer.status, body, token: String(body.auth?.['client_token'] ?? '') };
+    const { status, body } = await made.ask('update', `auth/userpass/login/${name}`, { body: { password } });
+    return { status, body, token: body.auth?.client_token ?? '' };
   };
-  return {
-    ...made,
-    ask,
-    policy,
-    user,
-    login,
-    lines,
-    breakDevice() {
-      broken = true;
-    },
+  const breakDevice = () => {
+    broken = true;
   };
+  return { ...made, ask, policy, user, login, lines, breakDevice };
 }
 
 test('a login gives a token with the policies of the user and of its identity', async () => {
@@ -66,16 +36,16 @@ test('a login gives a token with the policies of the user and of its identity', 
   const first = await login('Ann');
   assert.equal(first.status, 200);
   const { auth } = first.body;
-  assert.deepEqual(auth['policies'], ['default', 'reader']);
-  assert.deepEqual(auth['metadata'], { username: 'ann' });
-  assert.equal(auth['lease_duration'], 1800);
-  const entityId = String(auth['entity_id']);
+  assert.deepEqual(auth.policies, ['default', 'reader']);
+  assert.deepEqual(auth.metadata, { username: 'ann' });
+  assert.equal(auth.lease_duration, 1800);
+  const entityId = String(auth.entity_id);
   await ask('update', 'identity/group', {
     body: { name: 'team', policies: 'writer', member_entity_ids: entityId },
   });
   const second = await login('ann');
-  assert.equal(second.body.auth['entity_id'], entityId);
-  assert.deepEqual(second.body.auth['identity_policies'], ['writer']);
+  assert.equal(second.body.auth.entity_id, entityId);
+  assert.deepEqual(second.body.auth.identity_policies, ['writer']);
   // The group also applies to the earlier token.
   const { token } = first;
   assert.equal((await ask('update', 'secret/b', { token, body: { x: 1 } })).status, 204);
@@ -107,8 +77,7 @@ test('a changed policy holds for the very next request of a token that carries i
 
 test('a templated policy gives each user a separate path', async () => {
   const { ask, policy, user, login } = await node();
-  const mounts = (await ask('read', 'sys/auth')).body.data as Record<string, { accessor: string }>;
-  const accessor = mounts['userpass/']?.accessor;
+  const { accessor } = (await ask('read', 'sys/auth')).body.data['userpass/'];
   await policy(
     'own',
     `path "secret/{{identity.entity.aliases.${accessor}.name}}/*" { capabilities = ["create", "read"] }`,
@@ -126,7 +95,7 @@ test('the default policy lets a token read its own entity and no other', async (
   for (const name of ['ann', 'bob']) await user(name);
   const ann = await login('ann');
   const bob = await login('bob');
-  const own = `identity/entity/id/${ann.body.auth['entity_id']}`;
+  const own = `identity/entity/id/${ann.body.auth.entity_id}`;
   assert.equal((await ask('read', own, { token: ann.token })).status, 200);
   assert.equal((await ask('read', own, { token: bob.token })).status, 403);
 });
@@ -135,7 +104,7 @@ test('tokens of a disabled entity are refused until it is enabled again', async 
   const { ask, user, login } = await node();
   await user('ann');
   const { token, body } = await login('ann');
-  const path = `identity/entity/id/${body.auth['entity_id']}`;
+  const path = `identity/entity/id/${body.auth.entity_id}`;
   const self = async () => (await ask('read', 'auth/token/lookup-self', { token })).status;
   assert.equal(await self(), 200);
   await ask('update', path, { body: { disabled: true } });
@@ -152,7 +121,7 @@ test('capabilities-self reports what the next request would be allowed', async (
   const { token } = await login('ann');
   const { body } = await ask('update', 'sys/capabilities-self', { token, body: { paths: ['secret/a/x'] } });
   assert.deepEqual(body.data['secret/a/x'], ['list', 'read']);
-  assert.deepEqual(body['capabilities'], ['list', 'read']);
+  assert.deepEqual(body.capabilities, ['list', 'read']);
 });
 
 test('every request has a request and a response audit line, without secrets', async () => {
@@ -203,7 +172,7 @@ test('a request that no device could log has no effect', async () => {
   const { ask, lines, breakDevice, barrier } = await node();
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   const { body } = await ask('update', 'sys/audit-hash/file', { body: { input: 'secret/a' } });
-  assert.match(String(body.data['hash']), /^hmac-sha256:[0-9a-f]{64}$/);
+  assert.match(String(body.data.hash), /^hmac-sha256:[0-9a-f]{64}$/);
   breakDevice();
   const count = lines.length;
   const { index } = barrier.ledger.head();
@@ -231,7 +200,7 @@ test('a token is renewed only while its user exists with the same policies', asy
   const { ask, user, login } = await node();
   await user('ann', { token_policies: 'one,two' });
   const { token, body } = await login('ann');
-  const accessor = body.auth['accessor'];
+  const accessor = body.auth.accessor;
   const renewals = async () => [
     await ask('update', 'auth/token/renew-self', { token }),
     await ask('update', 'auth/token/renew', { body: { token } }),
@@ -257,7 +226,7 @@ test('an entity with a reserved system policy cannot log in', async () => {
   const { ask, user, login } = await node();
   await user('ann');
   const { body } = await login('ann');
-  const id = body.auth['entity_id'];
+  const id = body.auth.entity_id;
   await ask('update', `identity/entity/id/${id}`, { body: { policies: ['response-wrapping'] } });
   const refused = await login('ann');
   assert.equal(refused.status, 400);
@@ -281,7 +250,7 @@ test('a renewal uses the user’s current settings, through every endpoint', asy
   const { ask, user, login } = await node();
   await user('ann', { token_ttl: '1h' });
   const { token, body } = await login('ann');
-  const accessor = body.auth['accessor'];
+  const accessor = body.auth.accessor;
   const renewals = async (increment?: number) => {
     const asked = increment === undefined ? {} : { increment };
     const answers = [
@@ -289,7 +258,7 @@ test('a renewal uses the user’s current settings, through every endpoint', asy
       await ask('update', 'auth/token/renew', { body: { token, ...asked } }),
       await ask('update', 'auth/token/renew-accessor', { body: { accessor, ...asked } }),
     ];
-    return answers.map((answer) => answer.body.auth['lease_duration']);
+    return answers.map((answer) => answer.body.auth.lease_duration);
   };
   const same = (seconds: number) => [seconds, seconds, seconds];
   assert.deepEqual(await renewals(), same(3600));
@@ -312,32 +281,32 @@ test('audit lines name the caller, the granting policy, and the user of a login'
   const plain = await tokenWith('path "secret/*" { capabilities = ["create", "update"] }');
   await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
   const { token, body } = await login('ann');
-  type Line = Record<'auth' | 'request' | 'response', Record<string, unknown>>;
-  const last = () => JSON.parse(lines.at(-1) ?? '') as Line;
+
+  const last = () => JSON.parse(lines.at(-1) ?? '');
   const granting = (name: string) => ({
     allowed: true,
     granting_policies: [{ name, namespace_id: 'root', type: 'acl' }],
   });
 
   const loggedIn = last();
-  assert.equal(loggedIn.auth['display_name'], 'userpass-ann');
-  assert.equal(loggedIn.response['auth'] && Object(loggedIn.response['auth']).display_name, 'userpass-ann');
-  assert.equal(loggedIn.auth['entity_id'], body.auth['entity_id']);
+  assert.equal(loggedIn.auth.display_name, 'userpass-ann');
+  assert.equal(loggedIn.response.auth.display_name, 'userpass-ann');
+  assert.equal(loggedIn.auth.entity_id, body.auth.entity_id);
 
   await ask('read', 'secret/a', { token });
-  assert.deepEqual(last().auth['policy_results'], granting('reader'));
-  assert.equal(last().request['client_id'], body.auth['entity_id']);
-  assert.equal(last().request['request_uri'], '/v1/secret/a');
+  assert.deepEqual(last().auth.policy_results, granting('reader'));
+  assert.equal(last().request.client_id, body.auth.entity_id);
+  assert.equal(last().request.request_uri, '/v1/secret/a');
   await ask('update', 'secret/a', { token, body: { x: 1 } });
-  assert.deepEqual(last().auth['policy_results'], { allowed: false });
+  assert.deepEqual(last().auth.policy_results, { allowed: false });
   await ask('update', 'secret/a', { token: plain, body: { x: 1 } });
-  assert.equal(last().request['operation'], 'create');
+  assert.equal(last().request.operation, 'create');
   await ask('update', 'secret/a', { token: plain, body: { x: 2 } });
-  assert.equal(last().request['operation'], 'update');
+  assert.equal(last().request.operation, 'update');
   await ask('read', 'secret/a');
-  assert.deepEqual(last().auth['policy_results'], granting('root'));
+  assert.deepEqual(last().auth.policy_results, granting('root'));
   // SHA-256 of "root", a zero byte and "root": what Vault writes for every root token.
-  assert.equal(last().request['client_id'], '0DHqvq2D77kL2/JTPSZkTMJbkFVmUu0TzMi0jiXcFy8=');
+  assert.equal(last().request.client_id, '0DHqvq2D77kL2/JTPSZkTMJbkFVmUu0TzMi0jiXcFy8=');
 });
 
 test('a command that ends a fence reports success, though no audit device works afterwards', async () => {

@@ -18,9 +18,7 @@ import {
 
 function world() {
   const lines: string[] = [];
-  const device = testDevice(async (line) => {
-    lines.push(line);
-  });
+  const device = testDevice(async (line) => void lines.push(line));
   const audit = createAuditBroker({
     env: testEnv(),
     store: mapStore(),
@@ -80,18 +78,13 @@ test('invalid requests are refused and store no row', async () => {
 test("audit-hash returns the hash that the device's lines contain", async () => {
   const { call, enable, store, env } = world();
   await enable('file');
-  const { data } = await call(auditHashRoute, 'update', { path: { path: 'file' }, body: { input: 'hvs.x' } });
+  const hash = (path: string, body = {}) => call(auditHashRoute, 'update', { path: { path }, body });
+  const { data } = await hash('file', { input: 'hvs.x' });
   const entry = await store.read((tx) => auditEntryAt(tx, 'file/'));
   assert.ok(entry);
   assert.deepEqual(data, { hash: auditHmac(env.crypto, entry.salt)('hvs.x') });
-  await assert.rejects(
-    call(auditHashRoute, 'update', { path: { path: 'none' }, body: { input: 'x' } }),
-    isRefusal(400, /^unknown audit backend "none\/"$/),
-  );
-  await assert.rejects(
-    call(auditHashRoute, 'update', { path: { path: 'file' } }),
-    isRefusal(400, /^the "input" parameter is empty$/),
-  );
+  await assert.rejects(hash('none', { input: 'x' }), isRefusal(400, 'unknown audit backend "none/"'));
+  await assert.rejects(hash('file'), isRefusal(400, 'the "input" parameter is empty'));
 });
 
 test('audited request headers are added, shown and removed', async () => {

@@ -1,43 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { declare } from '@holdfast/api';
 import { route } from '../../model/logical/context.ts';
-import { systemNode } from './testing/system-node.ts';
-
-const slow = declare({
-  backend: 'kv-v1',
-  path: '{path...}',
-  synopsis: '',
-  description: '',
-  fields: { path: { type: 'string', in: 'path', description: '' } },
-  operations: { update: { summary: '', access: 'token' } },
-});
+import { ANY_PATH } from '../kernel/testing/call.ts';
+import { openNode } from './testing/system-node.ts';
 
 test('requests are listed while in flight, with their client once it is known', async () => {
-  let answer = (): void => undefined;
-  const answered = new Promise<void>((resolve) => {
-    answer = resolve;
-  });
-  let entered = (): void => undefined;
-  const inside = new Promise<void>((resolve) => {
-    entered = resolve;
-  });
+  const [answered, entered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const update = async () => {
-    entered();
-    await answered;
+    entered.resolve();
+    await answered.promise;
     return {};
   };
-  const { ask, open, env } = await systemNode({}, [route(slow, { update })]);
-  const { rootToken: token } = await open();
-  await ask('update', 'sys/mounts/old', { token, body: { type: 'kv', options: { version: '1' } } });
+  const { node, ask } = await openNode({}, [route(ANY_PATH, { update })]);
+  await ask('update', 'sys/mounts/old', { body: { type: 'kv', options: { version: '1' } } });
   const listed = async () => {
-    const { body, status } = await ask('read', 'sys/in-flight-req', { token, id: 'the list' });
+    const { body, status } = await ask('read', 'sys/in-flight-req', { id: 'the list' });
     assert.equal(status, 200);
-    return body as Record<string, unknown>;
+    return body;
   };
-  const start_time = new Date(env.clock.now()).toISOString();
-  const writing = ask('update', 'old/a', { token, id: 'the write', remoteAddress: '2001:db8::1' });
-  await inside;
+  const start_time = new Date(node.env.clock.now()).toISOString();
+  const writing = ask('update', 'old/a', { id: 'the write', remoteAddress: '2001:db8::1' });
+  await entered.promise;
   assert.deepEqual(await listed(), {
     'the write': {
       start_time,
@@ -54,7 +37,7 @@ test('requests are listed while in flight, with their client once it is known', 
       client_id: '0DHqvq2D77kL2/JTPSZkTMJbkFVmUu0TzMi0jiXcFy8=',
     },
   });
-  answer();
+  answered.resolve();
   await writing;
   assert.deepEqual(Object.keys(await listed()), ['the list']);
 });

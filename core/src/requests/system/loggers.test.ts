@@ -1,20 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemNode } from './testing/system-node.ts';
+import { openNode } from './testing/system-node.ts';
 
-async function node() {
-  const made = await systemNode({ logLevel: 'warn' });
-  const { rootToken: token } = await made.open();
-  const ask = async (operation: 'read' | 'update' | 'delete', path: string, body = {}) => {
-    const answer = await made.ask(operation, path, { token, body });
-    const { data, errors } = (answer.body === '' ? {} : answer.body) as { data?: unknown; errors?: unknown };
-    return errors === undefined ? (data ?? answer.status) : [answer.status, errors];
+/** Returns a function that gives the data of a response, or else its status with any errors. */
+async function client() {
+  const { ask } = await openNode({ logLevel: 'warn' });
+  return async (operation: 'read' | 'update' | 'delete', path: string, given = {}) => {
+    const { status, body } = await ask(operation, path, { body: given });
+    return body.errors === undefined ? (body.data ?? status) : `${status} ${body.errors}`;
   };
-  return { ...made, ask };
 }
 
 test('levels are shown and set, of all subsystems and of one, and go back to the configured one', async () => {
-  const { ask } = await node();
+  const ask = await client();
   assert.deepEqual(await ask('read', 'sys/loggers'), { core: 'info', replication: 'info' });
   assert.equal(await ask('update', 'sys/loggers', { level: 'debug' }), 204);
   assert.deepEqual(await ask('read', 'sys/loggers'), { core: 'debug', replication: 'debug' });
@@ -28,20 +26,17 @@ test('levels are shown and set, of all subsystems and of one, and go back to the
 });
 
 test('wrong levels and unknown subsystems are refused, and nothing changes', async () => {
-  const { ask } = await node();
+  const ask = await client();
   for (const path of ['sys/loggers', 'sys/loggers/core']) {
-    assert.deepEqual(await ask('update', path), [400, ['level is required']]);
-    assert.deepEqual(await ask('update', path, { level: '' }), [400, ['level is empty']]);
-    assert.deepEqual(await ask('update', path, { level: 'loud' }), [
-      400,
-      ['invalid level provided: unknown log level: loud'],
-    ]);
+    assert.deepEqual(await ask('update', path), '400 level is required');
+    assert.deepEqual(await ask('update', path, { level: '' }), '400 level is empty');
+    assert.deepEqual(
+      await ask('update', path, { level: 'loud' }),
+      '400 invalid level provided: unknown log level: loud',
+    );
   }
-  assert.deepEqual(await ask('update', 'sys/loggers/none', { level: 'info' }), [
-    400,
-    ['logger "none" not found'],
-  ]);
-  assert.deepEqual(await ask('delete', 'sys/loggers/none'), [400, ['logger "none" not found']]);
+  assert.deepEqual(await ask('update', 'sys/loggers/none', { level: 'info' }), '400 logger "none" not found');
+  assert.deepEqual(await ask('delete', 'sys/loggers/none'), '400 logger "none" not found');
   assert.deepEqual(await ask('read', 'sys/loggers/none'), {});
   assert.deepEqual(await ask('read', 'sys/loggers'), { core: 'info', replication: 'info' });
 });

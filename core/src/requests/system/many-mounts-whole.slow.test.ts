@@ -10,16 +10,13 @@ import { mountsForJob } from '../../model/mounts/walk.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { viewOf } from '../../storage/barrier/view.ts';
 import { secretLocator } from './replication/stranded/stored-places.ts';
-import { clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
-
-type Body = Json & { readonly data: Record<string, Json> };
+import { openNode, type RequestOptions } from './testing/system-node.ts';
 
 async function nodeWith(mounts: number) {
-  const node = await systemNode({}, kvV1Routes);
-  const { rootToken } = await node.open();
+  const { node, ask: asRoot } = await openNode();
   node.barrier.setCaching(true);
   await node.barrier.transact((tx) => storeNumbered(tx, mounts));
-  const asRoot = clientOf<Body>(node, rootToken);
+
   const mount = (path: string, more: Json = {}) =>
     asRoot('update', `sys/mounts/${path}`, { body: { type: 'kv', ...more } });
   return { ...node, asRoot, mount };
@@ -87,7 +84,7 @@ test('mounts of a large table conflict, and are moved, tuned and disabled', asyn
     ['m77/below', 'm77/'],
     ['team', 'team/a/'],
   ] as const) {
-    assert.deepEqual((await mount(path)).body['errors'], [`path is already in use at ${used}`]);
+    assert.deepEqual((await mount(path)).body.errors, [`path is already in use at ${used}`]);
   }
   await asRoot('update', 'm77/x', { body: { a: 1 } });
   await asRoot('update', 'sys/remount', { body: { from: 'm77', to: 'team/b' } });
@@ -112,12 +109,12 @@ test('a large table is listed like a small one, to each caller what it may see',
   assert.equal(Object.keys(body.data).length, 3004);
   assert.deepEqual(body.data['m7/'], small.data['m7/']);
   assert.deepEqual(body, { ...small, ...body.data, data: body.data });
-  assert.deepEqual((await asRoot('read', 'sys/internal/ui/mounts')).body.data['secret'], body.data);
+  assert.deepEqual((await asRoot('read', 'sys/internal/ui/mounts')).body.data.secret, body.data);
   assert.equal((await asRoot('read', 'sys/mounts', { wrapTtlMs: 60_000 })).status, 413);
 
   const visible = async (asked: RequestOptions) => {
-    const { data } = (await ask('read', 'sys/internal/ui/mounts', asked)).body as Body;
-    return Object.keys(data['secret'] ?? {}).filter((path) => path.startsWith('m'));
+    const { data } = (await ask('read', 'sys/internal/ui/mounts', asked)).body;
+    return Object.keys(data.secret ?? {}).filter((path) => path.startsWith('m'));
   };
   const token = await tokenWith('path "m2999/*" { capabilities = ["read"] }');
   assert.deepEqual(await visible({}), ['m5-public/']);
@@ -129,7 +126,7 @@ test('OpenAPI describes many mounts, and refuses too many', async () => {
   const many = await nodeWith(20);
   Object.assign(many.core, { routes: kvV1Routes });
   const { body } = await many.asRoot('read', 'sys/internal/specs/openapi');
-  assert.equal(new Set(Object.keys(body['paths'] as Json).map((path) => path.split('/')[1])).size, 20);
+  assert.equal(new Set(Object.keys(body.paths).map((path) => path.split('/')[1])).size, 20);
   assert.equal((await (await nodeWith(5000)).asRoot('read', 'sys/internal/specs/openapi')).status, 413);
 });
 

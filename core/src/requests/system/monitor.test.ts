@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemNode } from './testing/system-node.ts';
+import { openNode } from './testing/system-node.ts';
 
 async function node() {
-  const made = await systemNode();
-  const { rootToken: token } = await made.open();
+  const { node: made, rootToken: token } = await openNode();
   const follow = async (query = {}) => {
     const { feed, status } = await made.ask('read', 'sys/monitor', { token, query });
     assert.ok(feed !== undefined && status === 200);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testDevice } from '../../model/audit/testing/device.ts';
 import type { Json } from '../../model/logical/request.ts';
-import type { AnyJson } from '../../testing/backends/pki.ts';
+import type { AnyJson } from '../../model/logical/testing/request.ts';
 import { Sites } from '../../testing/sites.ts';
 import { Team } from '../../testing/teams.ts';
 

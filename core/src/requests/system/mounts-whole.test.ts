@@ -2,38 +2,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { OperationName } from '@holdfast/api';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { userpassRoutes } from '../../backends/auth/userpass/backend.ts';
-import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
-import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import { expireDue } from '../../model/leases/testing/expire.ts';
 import { tokenDeps } from '../kernel/core.ts';
-import { clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
-
-type Body = Record<string, unknown> & { readonly data: Record<string, unknown> };
+import { openNode, type RequestOptions } from './testing/system-node.ts';
 
 async function node() {
-  const made = await systemNode({}, [
-    ...tokenRoutes,
-    ...userpassRoutes,
-    ...cubbyholeRoutes,
-    ...kvV1Routes,
-    ...kvV2Routes,
-  ]);
-  const { rootToken } = await made.open();
-  const ask = clientOf<Body>(made, rootToken);
+  const { node: made, ask } = await openNode();
   await ask('update', 'sys/mounts/kv', { body: { type: 'kv' } });
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
-  return { ...made, ask, rootToken };
+  return { ...made, ask };
 }
 
 test('sys/mounts repeats its data beside the envelope', async () => {
   const { ask } = await node();
   const { body } = await ask('read', 'sys/mounts');
   assert.deepEqual(body['secret/'], body.data['secret/']);
-  assert.equal(body['request_id'], 'request-1');
-  assert.equal(body['mount_type'], 'system');
+  assert.equal(body.request_id, 'request-1');
+  assert.equal(body.mount_type, 'system');
 });
 
 test('one request is one WAL entry', async () => {
@@ -55,16 +40,16 @@ test('a deleted version is a 404 with an envelope and without errors', async () 
   await ask('delete', 'secret/data/a');
   const { status, body } = await ask('read', 'secret/data/a');
   assert.equal(status, 404);
-  assert.equal(body['errors'], undefined);
-  assert.equal(body.data['data'], null);
-  assert.equal((body.data['metadata'] as { version: number }).version, 1);
+  assert.equal(body.errors, undefined);
+  assert.equal(body.data.data, null);
+  assert.equal(body.data.metadata.version, 1);
 });
 
 test('a wrong path of a versioned mount is a 404 with a warning', async () => {
   const { ask } = await node();
   const { status, body } = await ask('read', 'secret/a');
   assert.equal(status, 404);
-  assert.match(String(body['warnings']), /^Invalid path for a versioned K\/V secrets engine\./);
+  assert.match(String(body.warnings), /^Invalid path for a versioned K\/V secrets engine\./);
   assert.equal(body.data, null);
 });
 
@@ -72,7 +57,7 @@ test('version 1 answers with a lease duration and without a lease', async () => 
   const { ask } = await node();
   assert.deepEqual((await ask('update', 'kv/a', { body: { ttl: '30m', a: 1 } })).status, 204);
   const { body } = await ask('read', 'kv/a');
-  assert.deepEqual([body['lease_id'], body['lease_duration'], body['renewable']], ['', 1800, false]);
+  assert.deepEqual([body.lease_id, body.lease_duration, body.renewable], ['', 1800, false]);
   assert.deepEqual(body.data, { ttl: '30m', a: 1 });
 });
 
@@ -81,7 +66,7 @@ test('a maximum below the default of the system is the default of its mount', as
   await ask('update', 'kv/a', { body: { a: 1 } });
   await ask('update', 'sys/mounts/kv/tune', { body: { max_lease_ttl: '1h' } });
   const { body } = await ask('read', 'kv/a');
-  assert.equal((body as Record<string, unknown>)['lease_duration'], 3600);
+  assert.equal(body.lease_duration, 3600);
 });
 
 test('policies distinguish a create from an update', async () => {
@@ -118,7 +103,7 @@ test('disabling an auth method ends the tokens that came from it', async () => {
   await ask('update', 'sys/auth/people', { body: { type: 'userpass' } });
   await ask('update', 'auth/people/users/bob', { body: { password: 'correct horse' } });
   const login = await ask('update', 'auth/people/login/bob', { body: { password: 'correct horse' } });
-  const token = (login.body['auth'] as { client_token: string }).client_token;
+  const token = login.body.auth.client_token;
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 200);
   assert.equal((await ask('delete', 'sys/auth/people')).status, 204);
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 403);
@@ -129,7 +114,7 @@ test('the preflight of the kv commands works for a token that has nothing on sys
   const { ask, tokenWith } = await node();
   const token = await tokenWith('path "secret/data/team/*" { capabilities = ["read"] }');
   const found = await ask('read', 'sys/internal/ui/mounts/secret/team/app', { token });
-  assert.deepEqual(found.body.data['options'], { version: '2' });
+  assert.deepEqual(found.body.data.options, { version: '2' });
   assert.equal((await ask('read', 'sys/internal/ui/mounts/kv/app', { token })).status, 403);
   const anonymous = await ask('read', 'sys/internal/ui/mounts', { token: '' });
   assert.deepEqual(anonymous.body.data, { auth: {}, secret: {} });
@@ -157,7 +142,7 @@ test('two concurrent writes create two versions', async () => {
   const answers = await Promise.all(
     Array.from({ length: 8 }, (_, n) => ask('update', 'secret/data/a', { body: { data: { n } } })),
   );
-  assert.deepEqual(answers.map(({ body }) => body.data['version']).sort(), [1, 2, 3, 4, 5, 6, 7, 8]);
+  assert.deepEqual(answers.map(({ body }) => body.data.version).sort(), [1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
 test('of many writes with the same check-and-set one wins', async () => {
@@ -194,8 +179,8 @@ test('help is available to every valid token on every path, whatever operations 
   ]) {
     const { status, body } = await ask('read', path, { token, query });
     assert.equal(status, 200, path);
-    assert.equal(typeof body['help'], 'string', path);
-    assert.ok(body['openapi'], path);
+    assert.equal(typeof body.help, 'string', path);
+    assert.ok(body.openapi, path);
   }
   assert.equal((await ask('read', 'sys/none', { token, query })).status, 404);
   assert.equal((await ask('read', 'none/x', { token, query })).status, 404);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
-import { mountedFixture } from '../kernel/testing/mounted.ts';
+import { mountedFixture, refused } from '../kernel/testing/mounted.ts';
 import { systemRoutes } from './routes.ts';
 
 type Table = Record<string, Record<string, unknown>>;
@@ -60,7 +60,7 @@ test('a secrets engine is mounted, used, shown and unmounted, and its bytes are 
     config: { default_lease_ttl: '1h', max_lease_ttl: '86400', listing_visibility: 'unauth' },
   };
   assert.deepEqual(await ask('update', 'sys/mounts/team/kv', { body }), { status: 204 });
-  const shown = (await ask('read', 'sys/mounts/team/kv')).data as Record<string, unknown>;
+  const shown = (await ask('read', 'sys/mounts/team/kv')).data;
   assert.equal(shown['description'], 'for the team');
   assert.deepEqual(shown['config'], {
     default_lease_ttl: 3600,
@@ -77,15 +77,9 @@ test('a secrets engine is mounted, used, shown and unmounted, and its bytes are 
 
 test('a missing mount gets Vault’s error text', async () => {
   const { ask } = await world();
-  assert.deepEqual(await ask('read', 'sys/mounts/none'), {
-    status: 400,
-    errors: ['No secret engine mount at none/'],
-  });
-  assert.deepEqual(await ask('read', 'sys/auth/none'), { status: 400, errors: ['No auth engine at none/'] });
-  assert.deepEqual(await ask('read', 'sys/mounts/none/tune'), {
-    status: 400,
-    errors: ['cannot fetch sysview for path "none/"'],
-  });
+  refused(await ask('read', 'sys/mounts/none'), 400, 'No secret engine mount at none/');
+  refused(await ask('read', 'sys/auth/none'), 400, 'No auth engine at none/');
+  refused(await ask('read', 'sys/mounts/none/tune'), 400, 'cannot fetch sysview for path "none/"');
   assert.deepEqual(await ask('delete', 'sys/mounts/none'), { status: 204 });
   assert.deepEqual(await ask('delete', 'sys/auth/none'), { status: 204 });
 });
@@ -118,7 +112,7 @@ test('auth methods are enabled, tuned through both paths, and disabled', async (
   const { ask, revoked, store } = await world();
   const body = { type: 'userpass', config: { token_type: 'batch' } };
   assert.deepEqual(await ask('update', 'sys/auth/people', { body }), { status: 204 });
-  const read = async (path: string) => (await ask('read', path)).data as Record<string, unknown>;
+  const read = async (path: string) => (await ask('read', path)).data;
   assert.equal((await read('sys/auth/people/tune'))['token_type'], 'batch');
   await ask('update', 'sys/mounts/auth/people/tune', { body: { token_type: 'service' } });
   assert.equal((await read('sys/mounts/auth/people/tune'))['token_type'], 'service');
@@ -127,10 +121,7 @@ test('auth methods are enabled, tuned through both paths, and disabled', async (
   assert.deepEqual(await ask('delete', 'sys/auth/people'), { status: 204 });
   assert.ok(store.dump().some((key) => key.startsWith('shared/core/mount-deletions/')));
   assert.deepEqual(revoked, [], 'the endpoint revokes with the real leases, not with the double');
-  assert.deepEqual(await ask('delete', 'sys/auth/token'), {
-    status: 400,
-    errors: ['token credential backend cannot be disabled'],
-  });
+  refused(await ask('delete', 'sys/auth/token'), 400, 'token credential backend cannot be disabled');
 });
 
 test('kv enable-versioning turns version 1 into 2 and says so', async () => {
@@ -140,7 +131,7 @@ test('kv enable-versioning turns version 1 into 2 and says so', async () => {
   assert.equal(tuned.status, 200);
   assert.match(tuned.warnings?.[0] ?? '', /^Upgrading mount from version 0 to version 2\. /);
   const { data } = await ask('read', 'kv/data/app');
-  assert.deepEqual((data as { data: unknown }).data, { a: 1 });
+  assert.deepEqual(data.data, { a: 1 });
 });
 
 test('a move keeps the data, and returns an id whose status gives the result', async () => {
@@ -153,7 +144,7 @@ test('a move keeps the data, and returns an id whose status gives the result', a
     migration_info: { source_mount: 'secret/', target_mount: 'moved/here/', status: 'success' },
   });
   assert.equal((await ask('read', 'secret/data/x')).status, 404);
-  assert.deepEqual(((await ask('read', 'moved/here/data/x')).data as { data: unknown }).data, { a: 1 });
+  assert.deepEqual((await ask('read', 'moved/here/data/x')).data.data, { a: 1 });
   assert.deepEqual(await ask('read', 'sys/remount/status/none'), { status: 404, errors: [] });
   assert.deepEqual(await ask('update', 'sys/remount', { body: { from: 'secret' } }), {
     status: 400,
@@ -182,29 +173,26 @@ test('the settings of a mount are shown where they were set', async () => {
   };
   const body = { type: 'kv', external_entropy_access: true, config: { ...lists, force_no_cache: true } };
   await ask('update', 'sys/mounts/full', { body });
-  const shown = (await ask('read', 'sys/mounts/full')).data as Record<string, unknown>;
+  const shown = (await ask('read', 'sys/mounts/full')).data;
   assert.deepEqual(shown['config'], {
     default_lease_ttl: 0,
     max_lease_ttl: 0,
     force_no_cache: true,
     ...lists,
   });
-  const tune = (await ask('read', 'sys/mounts/full/tune')).data as Record<string, unknown>;
+  const tune = (await ask('read', 'sys/mounts/full/tune')).data;
   assert.deepEqual(
     Object.keys(lists).map((name) => tune[name]),
     Object.values(lists),
   );
   assert.deepEqual([tune['external_entropy_access'], tune['force_no_cache']], [true, true]);
-  const plain = (await ask('read', 'sys/mounts/kv/tune')).data as Record<string, unknown>;
+  const plain = (await ask('read', 'sys/mounts/kv/tune')).data;
   assert.equal('external_entropy_access' in plain, false);
 });
 
 test('an auth method is shown by its path, and a missing one is an error', async () => {
   const { ask } = await mountedFixture(systemRoutes);
   const { data } = await ask('read', 'sys/auth/token');
-  assert.equal((data as Record<string, unknown>)['type'], 'token');
-  assert.deepEqual(await ask('read', 'sys/auth/none'), {
-    status: 400,
-    errors: ['No auth engine at none/'],
-  });
+  assert.equal(data['type'], 'token');
+  refused(await ask('read', 'sys/auth/none'), 400, 'No auth engine at none/');
 });

@@ -2,10 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { declare, type OperationName } from '@holdfast/api';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
+import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../../backends/backends.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import { Memory } from '../../base/memory.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { testEnv } from '../../base/testing/env.ts';
@@ -17,21 +15,12 @@ import { findMount, storeMount } from '../../model/mounts/table.ts';
 import { createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
 import { tokenDeps } from '../kernel/core.ts';
-import { auditTo, clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
+import { ANY_PATH } from '../kernel/testing/call.ts';
+import { auditTo, openNode, type RequestOptions } from './testing/system-node.ts';
 
 /** A stub engine whose responses the pipeline has to handle. */
-const answers = declare({
-  backend: 'kv-v1',
-  path: '{path...}',
-  synopsis: '',
-  description: '',
-  fields: { path: { type: 'string', in: 'path', description: '' } },
-  operations: {
-    read: { summary: '', access: 'token' },
-    update: { summary: '', access: 'token' },
-    list: { summary: '', access: 'token' },
-  },
-});
+const { update } = ANY_PATH.operations;
+const answers = { ...ANY_PATH, operations: { read: update, update, list: update } };
 
 const engine = route(answers, {
   async read({ fields }) {
@@ -49,27 +38,14 @@ const engine = route(answers, {
   list: async ({ fields }) => ({ data: { keys: fields.path === 'some' ? ['a'] : [] } }),
 });
 
-type Body = {
-  readonly data: Record<string, unknown>;
-  readonly errors: readonly string[];
-  readonly warnings: readonly string[];
-  readonly lease_id: string;
-  readonly lease_duration: number;
-  readonly renewable: boolean;
-  readonly mount_type: string;
-  readonly auth: { readonly client_token: string; readonly accessor: string };
-  readonly wrap_info: { readonly token: string; readonly ttl: number; readonly wrapped_accessor?: string };
-};
-
 async function node() {
   // An engine without a revoker gives no lease.
   const secrets = { revoke: async () => undefined };
   const backends = BACKENDS.map((backend) => (backend.name === 'kv' ? { ...backend, secrets } : backend));
-  const made = await systemNode({}, [...tokenRoutes, ...kvV2Routes, engine], { backends });
-  const { rootToken } = await made.open();
+  const { node: made, ask } = await openNode({}, [engine], { backends });
   const lines: { type: string; request: { operation: string; path: string } }[] = [];
   await auditTo(made, async (line) => void lines.push(JSON.parse(line)));
-  const ask = clientOf<Body>(made, rootToken);
+
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
   await ask('update', 'sys/mounts/engine', { body: { type: 'kv' } });
   return { ...made, ask, lines };
@@ -88,20 +64,16 @@ test('a secret with a lease gets one that ends with the token that asked', async
   const lease = await barrier.read((tx) => getLease(tx, deps, body.lease_id));
   assert.ok(lease?.kind === 'secret');
   assert.match(lease.id, /^engine\/creds\/[0-9A-Za-z]{24}$/);
-  const { path, mountPath, mountType, tokenId, ttlMs, maxTtlMs, renewable, internal } = lease;
-  assert.deepEqual(
-    { path, mountPath, mountType, tokenId, ttlMs, maxTtlMs, renewable, internal },
-    {
-      path: 'engine/creds',
-      mountPath: 'engine/',
-      mountType: 'kv',
-      tokenId: owner?.id,
-      ttlMs: 90_500,
-      maxTtlMs: 100_000,
-      renewable: true,
-      internal: { user: 'v-1' },
-    },
-  );
+  assert.partialDeepStrictEqual(lease, {
+    path: 'engine/creds',
+    mountPath: 'engine/',
+    mountType: 'kv',
+    tokenId: owner?.id,
+    ttlMs: 90_500,
+    maxTtlMs: 100_000,
+    renewable: true,
+  });
+  assert.deepEqual(lease.internal, { user: 'v-1' });
 });
 
 test('an empty response is a 204, or for a read or an empty LIST a 404 without errors', async () => {
@@ -204,7 +176,7 @@ test('a response that no audit device logged is withheld, though its work is don
   }
   Object.assign(core, { audit });
   const { data } = (await ask('read', 'secret/data/a')).body;
-  assert.deepEqual(data['data'], { n: 2 });
+  assert.deepEqual(data.data, { n: 2 });
 });
 
 test('a response that must be wrapped is wrapped as it specifies, and for no longer than the client asks', async () => {
@@ -301,8 +273,8 @@ test('fields that a listener redacts are empty in status responses, and only the
   const { ask } = await node();
   const redacted = ['version', 'build_date', 'cluster_name', 'leader_address'];
   for (const path of ['sys/health', 'sys/seal-status', 'sys/leader']) {
-    const plain = (await ask('read', path)).body as Record<string, unknown>;
-    const shown = (await ask('read', path, { redacted })).body as Record<string, unknown>;
+    const plain = (await ask('read', path)).body;
+    const shown = (await ask('read', path, { redacted })).body;
     assert.deepEqual(Object.keys(shown), Object.keys(plain));
     for (const [name, value] of Object.entries(plain)) {
       assert.deepEqual(shown[name], redacted.includes(name) ? '' : value, `${path} ${name}`);

@@ -1,24 +1,12 @@
 /** Tests the guarantees of the request pipeline for any endpoint, over a real ledger, where transactions do conflict. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { identityRoutes } from '../../backends/engines/identity/routes.ts';
-import { kvV1Routes } from '../../backends/engines/kv-v1/routes.ts';
-import { kvV2Routes } from '../../backends/engines/kv-v2/backend.ts';
 import type { Store, Tx } from '../../storage/barrier/store.ts';
-import { auditTo, clientOf, type RequestOptions, systemNode } from './testing/system-node.ts';
-
-type Body = {
-  readonly data: Record<string, unknown>;
-  readonly auth: { readonly client_token: string };
-  readonly errors: readonly string[];
-  readonly warnings: readonly string[];
-};
+import { auditTo, openNode, type RequestOptions } from './testing/system-node.ts';
 
 async function node() {
-  const made = await systemNode({}, [...tokenRoutes, ...kvV1Routes, ...kvV2Routes, ...identityRoutes]);
+  const { node: made, ask } = await openNode();
   const { barrier, core } = made;
-  const { rootToken } = await made.open();
   const lines: string[] = [];
   /** Runs once in the next transaction of a request: before its steps, or after them and before its commit. */
   let meanwhile: { readonly when: 'before' | 'behind'; readonly act: () => Promise<unknown> } | undefined;
@@ -41,7 +29,7 @@ async function node() {
   };
   await auditTo(made, async (line) => void lines.push(line));
   Object.assign(core, { store });
-  const ask = clientOf<Body>(made, rootToken);
+
   await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
   return {
     ...made,
@@ -61,7 +49,7 @@ test('a request that is retried after a conflict leaves one audit line of each k
   const before = lines.length;
   during('behind', () => ask('update', 'secret/data/a', { body: { data: { by: 'other' } } }));
   const { body } = await ask('update', 'secret/data/a', { body: { data: { by: 'me' }, options: {} } });
-  assert.equal(body.data['version'], 2, 'the other one came first');
+  assert.equal(body.data.version, 2, 'the other one came first');
   const types = lines.slice(before).map((line) => JSON.parse(line).type);
   assert.deepEqual(types.sort(), ['request', 'request', 'response', 'response']);
 });
@@ -238,9 +226,9 @@ test('before the check for a newer epoch ends, a node reports its status and beg
   const began = ask('update', 'sys/generate-root/attempt');
   assert.equal((await ask('read', 'sys/seal-status')).status, 200);
   const { body } = await ask('read', 'sys/generate-root/attempt');
-  assert.equal(Object(body).started, false);
+  assert.equal(body.started, false);
   known.resolve();
-  assert.equal(Object((await began).body).started, true);
+  assert.equal((await began).body.started, true);
 });
 
 test('an ignored parameter gets a warning, even in an otherwise empty response', async () => {
@@ -257,9 +245,9 @@ test('an ignored parameter gets a warning, even in an otherwise empty response',
 test('a policy about an entity holds for its id in any letter case', async () => {
   const { ask } = await node();
   const { body: made } = await ask('update', 'identity/entity', { body: { name: 'ann' } });
-  const path = `identity/entity/id/${String(made.data['id'])}`;
-  const upper = `identity/entity/id/${String(made.data['id']).toUpperCase()}`;
-  assert.equal((await ask('read', upper)).body.data['name'], 'ann');
+  const path = `identity/entity/id/${String(made.data.id)}`;
+  const upper = `identity/entity/id/${String(made.data.id).toUpperCase()}`;
+  assert.equal((await ask('read', upper)).body.data.name, 'ann');
   const rules = `path "identity/*" { capabilities = ["read"] }\npath "${path}" { capabilities = ["deny"] }`;
   await ask('update', 'sys/policies/acl/most', { body: { policy: rules } });
   const limited = await ask('update', 'auth/token/create', { body: { policies: ['most'] } });

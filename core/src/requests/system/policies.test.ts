@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Refusal } from '../../base/refusal.ts';
+import type { OperationName } from '@holdfast/api';
 import { testEnv } from '../../base/testing/env.ts';
 import { isRefusal } from '../../base/testing/refusal.ts';
 import { rfc3339 } from '../../base/time.ts';
+import type { Route } from '../../model/logical/context.ts';
+import type { Json } from '../../model/logical/request.ts';
 import { parsePasswordPolicy } from '../../model/policy/password-policy.ts';
 import { createDefaultPolicies } from '../../model/policy/policies.ts';
 import { handlerFixture } from '../kernel/testing/call.ts';
@@ -22,11 +24,18 @@ const SETTINGS = {
   closed: false,
 };
 
+/** A store, and a function that calls the handlers of `route` for the policy with a name. */
+function policies(route: Route) {
+  const fixture = handlerFixture();
+  const ask = (operation: OperationName, name: string, body: Json = {}) =>
+    fixture.call(route, operation, { path: { name }, body });
+  return { ...fixture, ask };
+}
+
 test('an ACL policy is written, listed, read and deleted; its name is folded with a warning', async () => {
-  const { store, call } = handlerFixture();
+  const { store, call, ask } = policies(policiesAclNameRoute);
   await store.transact(createDefaultPolicies);
-  const write = (name: string, policy: string) =>
-    call(policiesAclNameRoute, 'update', { path: { name }, body: { policy } });
+  const write = (name: string, policy: string) => ask('update', name, { policy });
   assert.deepEqual(await write('team', RULES), { status: 204 });
   assert.deepEqual(await write('Team', RULES), {
     status: 200,
@@ -35,24 +44,23 @@ test('an ACL policy is written, listed, read and deleted; its name is folded wit
   });
   assert.deepEqual(await call(policiesAclRoute, 'list'), { data: { keys: ['default', 'team', 'root'] } });
   const read = { data: { name: 'team', policy: RULES, ...SETTINGS, version: 2 } };
-  assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'TEAM' } }), read);
-  assert.deepEqual(await call(policiesAclNameRoute, 'delete', { path: { name: 'Team' } }), { status: 204 });
-  assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'team' } }), {});
+  assert.deepEqual(await ask('read', 'TEAM'), read);
+  assert.deepEqual(await ask('delete', 'Team'), { status: 204 });
+  assert.deepEqual(await ask('read', 'team'), {});
 });
 
 test('a policy may come as base64', async () => {
-  const { call } = handlerFixture();
+  const { ask } = policies(policiesAclNameRoute);
   const policy = Buffer.from(RULES).toString('base64');
-  await call(policiesAclNameRoute, 'update', { path: { name: 'p' }, body: { policy } });
-  assert.deepEqual(await call(policiesAclNameRoute, 'read', { path: { name: 'p' } }), {
+  await ask('update', 'p', { policy });
+  assert.deepEqual(await ask('read', 'p'), {
     data: { name: 'p', policy: RULES, ...SETTINGS },
   });
 });
 
 test("invalid policies are refused with Vault's errors", async () => {
-  const { call } = handlerFixture();
-  const write = (name: string, body: object) =>
-    call(policiesAclNameRoute, 'update', { path: { name }, body: { ...body } });
+  const { ask } = policies(policiesAclNameRoute);
+  const write = (name: string, body: Json) => ask('update', name, body);
   await assert.rejects(write('p', {}), isRefusal(400, "'policy' parameter not supplied or empty"));
   await assert.rejects(
     write('', { policy: RULES }),
@@ -63,21 +71,18 @@ test("invalid policies are refused with Vault's errors", async () => {
     write('p', { policy: 'path "x" { capabilities = ["nope"] }' }),
     isRefusal(400, 'failed to parse policy: path "x": invalid capability "nope"'),
   );
-  await assert.rejects(
-    call(policiesAclNameRoute, 'delete', { path: { name: 'root' } }),
-    isRefusal(400, 'cannot delete "root" policy'),
-  );
+  await assert.rejects(ask('delete', 'root'), isRefusal(400, 'cannot delete "root" policy'));
 });
 
 test('the old path shows rules and takes rules with a warning', async () => {
-  const { call } = handlerFixture();
+  const { call, ask } = policies(policyNameRoute);
   const warnings = ["'rules' is deprecated, please use 'policy' instead"];
-  assert.deepEqual(await call(policyNameRoute, 'update', { path: { name: 'p' }, body: { rules: RULES } }), {
+  assert.deepEqual(await ask('update', 'p', { rules: RULES }), {
     status: 200,
     data: null,
     warnings,
   });
-  assert.deepEqual(await call(policyNameRoute, 'read', { path: { name: 'p' } }), {
+  assert.deepEqual(await ask('read', 'p'), {
     data: { name: 'p', rules: RULES, ...SETTINGS },
     topLevel: true,
   });
@@ -85,15 +90,15 @@ test('the old path shows rules and takes rules with a warning', async () => {
     data: { keys: ['p', 'root'], policies: ['p', 'root'] },
     topLevel: true,
   });
-  assert.deepEqual(await call(policyNameRoute, 'delete', { path: { name: 'p' } }), { status: 204 });
+  assert.deepEqual(await ask('delete', 'p'), { status: 204 });
 });
 
 test('a generated password follows its policy', async () => {
-  const { call } = handlerFixture();
+  const { call, ask } = policies(policiesPasswordNameRoute);
   const policy = `length = 12
     rule "charset" { charset = "abc" min-chars = 3 }
     rule "charset" { charset = "0123456789" min-chars = 8 }`;
-  await call(policiesPasswordNameRoute, 'update', { path: { name: 'p' }, body: { policy } });
+  await ask('update', 'p', { policy });
   assert.deepEqual(await call(policiesPasswordRoute, 'list'), { data: { keys: ['p'] } });
   const seen = new Set<string>();
   for (let i = 0; i < 50; i++) {
@@ -128,36 +133,27 @@ test('unsatisfiable password policies are refused', () => {
 });
 
 test('a text that only looks like base64 is taken as it is', async () => {
-  const { call } = handlerFixture();
-  const path = { name: 'p' };
+  const { ask } = policies(policiesAclNameRoute);
   // Characters that decode to bytes which are neither text nor a policy.
-  const write = call(policiesAclNameRoute, 'update', { path, body: { policy: '/+/+' } });
-  await assert.rejects(
-    write,
-    (error) => error instanceof Refusal && /failed to parse policy/.test(error.message),
-  );
+  const write = ask('update', 'p', { policy: '/+/+' });
+  await assert.rejects(write, isRefusal(400, /failed to parse policy/));
 });
 
 test('a password policy is read as it was written, and deleted', async () => {
-  const { call } = handlerFixture();
+  const { call, ask } = policies(policiesPasswordNameRoute);
   const policy = 'length = 4 rule "charset" { charset = "abc" }';
-  const path = { name: 'p' };
-  await call(policiesPasswordNameRoute, 'update', { path, body: { policy } });
-  assert.deepEqual(await call(policiesPasswordNameRoute, 'read', { path }), { data: { policy } });
-  assert.deepEqual(await call(policiesPasswordNameRoute, 'delete', { path }), { status: 204 });
-  await assert.rejects(
-    call(policiesPasswordNameRoute, 'read', { path }),
-    isRefusal(404, 'policy does not exist'),
-  );
+  await ask('update', 'p', { policy });
+  assert.deepEqual(await ask('read', 'p'), { data: { policy } });
+  assert.deepEqual(await ask('delete', 'p'), { status: 204 });
+  await assert.rejects(ask('read', 'p'), isRefusal(404, 'policy does not exist'));
   assert.deepEqual((await call(policiesPasswordRoute, 'list')).data, { keys: [] });
 });
 
 test('the legacy field rules is used only without policy, and an empty policy is refused', async () => {
-  const { call } = handlerFixture();
-  const write = (body: Record<string, unknown>) =>
-    call(policyNameRoute, 'update', { path: { name: 'p' }, body });
-  const shown = async () => (await call(policyNameRoute, 'read', { path: { name: 'p' } })).data?.['rules'];
-  assert.deepEqual(await call(policyNameRoute, 'read', { path: { name: 'p' } }), {});
+  const { ask } = policies(policyNameRoute);
+  const write = (body: Record<string, unknown>) => ask('update', 'p', body);
+  const shown = async () => (await ask('read', 'p')).data?.['rules'];
+  assert.deepEqual(await ask('read', 'p'), {});
   assert.deepEqual(await write({ policy: RULES, rules: 'path "b" {}' }), { status: 204 });
   assert.equal(await shown(), RULES);
   await write({ policy: '', rules: 'path "b" {}' });

@@ -1,31 +1,24 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemNode } from './testing/system-node.ts';
+import type { OperationName } from '@holdfast/api';
+import { openNode } from './testing/system-node.ts';
 
-async function node(rawStorageEndpoint: boolean) {
-  const made = await systemNode({ rawStorageEndpoint });
-  const { rootToken: token } = await made.open();
-  const ask = async (
-    operation: 'read' | 'update' | 'delete' | 'list',
-    key: string,
-    body = {},
-    query = {},
-  ) => {
-    const path = `sys/raw${key === '' ? '' : `/${key}`}`;
-    const answer = await made.ask(operation, path, { token, body, query });
-    return [answer.status, (answer.body as { data?: unknown } | undefined)?.data];
+async function client(rawStorageEndpoint: boolean) {
+  const { ask } = await openNode({ rawStorageEndpoint });
+  return async (operation: OperationName, key: string, body = {}, query = {}) => {
+    const answer = await ask(operation, `sys/raw${key === '' ? '' : `/${key}`}`, { body, query });
+    return [answer.status, answer.body.data];
   };
-  return { ...made, ask, token };
 }
 
 test('entries are listed, read, written and deleted in plaintext', async () => {
-  const { ask } = await node(true);
+  const ask = await client(true);
   assert.deepEqual(await ask('list', ''), [200, { keys: ['local/', 'shared/'] }]);
   const [status, listed] = await ask('list', 'shared/core');
   assert.equal(status, 200);
-  assert.ok((listed as { keys: string[] }).keys.includes('mounts'));
+  assert.ok(listed.keys.includes('mounts'));
   const [, mounts] = await ask('read', 'shared/core/mounts');
-  assert.match((mounts as { value: string }).value, /identity/);
+  assert.match(mounts.value, /identity/);
 
   assert.deepEqual(await ask('update', 'shared/x/a', { value: 'é' }), [204, undefined]);
   assert.deepEqual(await ask('read', 'shared/x/a'), [200, { value: 'é' }]);
@@ -41,7 +34,7 @@ test('entries are listed, read, written and deleted in plaintext', async () => {
 });
 
 test("the keys of the storage, and this cluster's own entries, cannot be accessed", async () => {
-  const { ask } = await node(true);
+  const ask = await client(true);
   for (const key of ['shared/core/keyring', 'shared/core/sealed-root-key', 'own/core/cluster', 'own']) {
     for (const operation of ['read', 'update', 'delete', 'list'] as const) {
       assert.equal((await ask(operation, key, { value: 'x' }))[0], 400, `${operation} ${key}`);
@@ -52,7 +45,7 @@ test("the keys of the storage, and this cluster's own entries, cannot be accesse
 });
 
 test('without raw_storage_endpoint there is no such path', async () => {
-  const { ask } = await node(false);
+  const ask = await client(false);
   for (const operation of ['read', 'update', 'delete', 'list'] as const) {
     assert.equal((await ask(operation, 'shared/core/mounts', { value: 'x' }))[0], 404, operation);
   }

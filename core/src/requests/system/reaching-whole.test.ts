@@ -1,28 +1,24 @@
 /** Requests whose handlers call external services, through the real pipeline. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { declare } from '@holdfast/api';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { badRequest } from '../../base/refusal.ts';
-import { route } from '../../model/logical/context.ts';
+import { type Route, route } from '../../model/logical/context.ts';
 import { withExternalCall } from '../../model/logical/external-call.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { EXTERNAL_CALL_MS_MAX } from '../kernel/bulkheads/external-runner.ts';
-import { systemNode } from './testing/system-node.ts';
+import { ANY_PATH } from '../kernel/testing/call.ts';
+import { openNode } from './testing/system-node.ts';
 
-const asks = declare({
-  backend: 'kv-v1',
-  path: '{path...}',
-  synopsis: '',
-  description: '',
-  fields: { path: { type: 'string', in: 'path', description: '' } },
-  operations: { update: { summary: '', access: 'token' } },
-});
+async function mounting(engine: Route) {
+  const opened = await openNode({}, [engine]);
+  await opened.ask('update', 'sys/mounts/engine', { body: { type: 'kv' } });
+  return opened;
+}
 
 /** An engine that counts its external effects, and adds each to one entry that all requests change. */
 async function world() {
   const state = { effects: 0, runs: 0, hold: false, release: () => {} };
-  const engine = route(asks, {
+  const engine = route(ANY_PATH, {
     update: withExternalCall({
       async prepare({ fields, view }) {
         if (fields.path === 'wrong') throw badRequest('a wrong question');
@@ -41,9 +37,7 @@ async function world() {
       },
     }),
   });
-  const node = await systemNode({}, [...tokenRoutes, engine]);
-  const { rootToken } = await node.open();
-  await node.ask('update', 'sys/mounts/engine', { token: rootToken, body: { type: 'kv' } });
+  const { node, rootToken } = await mounting(engine);
   const write = (path = 'a', token = rootToken) => node.ask('update', `engine/${path}`, { token });
   return { node, state, write, rootToken };
 }
@@ -58,13 +52,13 @@ test('each of many concurrent requests has one external effect, however often it
   assert.deepEqual(new Set(answers.map(({ status }) => status)), new Set([200]));
   assert.equal(state.effects, 8);
   assert.ok(state.runs > 8, 'no transaction ran again, so nothing was tried');
-  const last = (await write()).body as { readonly data: { readonly sum: number } };
+  const last = (await write()).body;
   assert.equal(last.data.sum, 90);
 });
 
 test('a handler with tryLocal makes its external call only when it has to, and leaves no trace of its attempt', async () => {
   const reached: string[] = [];
-  const engine = route(asks, {
+  const engine = route(ANY_PATH, {
     update: withExternalCall({
       prepare: async ({ fields }) => fields.path,
       async call(path) {
@@ -79,16 +73,14 @@ test('a handler with tryLocal makes its external call only when it has to, and l
       },
     }),
   });
-  const node = await systemNode({}, [...tokenRoutes, engine]);
-  const { rootToken } = await node.open();
-  await node.ask('update', 'sys/mounts/engine', { token: rootToken, body: { type: 'kv' } });
+  const { node, rootToken } = await mounting(engine);
   const made = { policies: ['root'], num_uses: 3 };
   const { body } = await node.ask('update', 'auth/token/create', { token: rootToken, body: made });
-  const { client_token: token } = (body as { readonly auth: { readonly client_token: string } }).auth;
+  const { client_token: token } = body.auth;
   const answers = [];
   for (const path of ['short', 'long', 'short', 'short']) {
     const answer = await node.ask('update', `engine/${path}`, { token });
-    answers.push(answer.status === 200 ? (answer.body as { readonly data: unknown }).data : answer.status);
+    answers.push(answer.status === 200 ? answer.body.data : answer.status);
   }
   assert.deepEqual(answers, [{ tries: 0 }, { path: 'long' }, { tries: 1 }, 403], 'each request is one use');
   assert.deepEqual(reached, ['long']);

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { fromHex, toBase64 } from '../../base/bytes.ts';
 import { testEnv } from '../../base/testing/env.ts';
 import { newUnsealKey } from '../../storage/seal/share-set.ts';
-import { refused, systemNode } from './testing/system-node.ts';
+import { openNode, refused, systemNode } from './testing/system-node.ts';
 
 type Body = Record<string, unknown>;
 
@@ -41,14 +41,14 @@ describe('sys/init', () => {
       },
     });
     assert.equal(status, 200);
-    const answer = body as { keys: string[]; keys_base64: string[]; root_token: string };
-    assert.deepEqual(Object.keys(answer), ['keys', 'keys_base64', 'root_token']);
-    assert.equal(answer.keys.length, 5);
+
+    assert.deepEqual(Object.keys(body), ['keys', 'keys_base64', 'root_token']);
+    assert.equal(body.keys.length, 5);
     assert.deepEqual(
-      answer.keys.map((key) => toBase64(fromHex(key) ?? new Uint8Array())),
-      answer.keys_base64,
+      body.keys.map((key: string) => toBase64(fromHex(key) ?? new Uint8Array())),
+      body.keys_base64,
     );
-    assert.match(answer.root_token, /^hvs\.[0-9A-Za-z]{24}$/);
+    assert.match(body.root_token, /^hvs\.[0-9A-Za-z]{24}$/);
     const again = { secret_shares: 1, secret_threshold: 1 };
     refused(await node.ask('update', 'sys/init', { body: again }), 400, 'Vault is already initialized');
   });
@@ -133,7 +133,7 @@ describe('sys/init', () => {
 describe('sys/seal-status', () => {
   test("has Vault's fields in Vault's order, before init, sealed and unsealed", async () => {
     const node = await systemNode();
-    const read = async () => (await node.ask('read', 'sys/seal-status')).body as Body;
+    const read = async () => (await node.ask('read', 'sys/seal-status')).body;
     const closed = {
       type: 'shamir',
       initialized: false,
@@ -185,22 +185,21 @@ describe('sys/unseal', () => {
     const { body } = await node.ask('update', 'sys/init', {
       body: { secret_shares: 3, secret_threshold: 2 },
     });
-    const { keys, keys_base64 } = body as { keys: string[]; keys_base64: string[] };
-    const first = (await node.ask('update', 'sys/unseal', { body: { key: keys[0] } })).body as Body;
-    assert.deepEqual([first['sealed'], first['progress'], first['t']], [true, 1, 2]);
-    assert.notEqual(first['nonce'], '');
-    const second = (await node.ask('update', 'sys/unseal', { body: { key: keys_base64[2] } })).body as Body;
-    assert.deepEqual([second['sealed'], second['progress'], second['nonce']], [false, 0, '']);
+    const { keys, keys_base64 } = body;
+    const first = (await node.ask('update', 'sys/unseal', { body: { key: keys[0] } })).body;
+    assert.deepEqual([first.sealed, first.progress, first.t], [true, 1, 2]);
+    assert.notEqual(first.nonce, '');
+    const second = (await node.ask('update', 'sys/unseal', { body: { key: keys_base64[2] } })).body;
+    assert.deepEqual([second.sealed, second.progress, second.nonce], [false, 0, '']);
   });
 
   test('reset gives the status without progress', async () => {
-    const node = await systemNode();
-    const { keys, rootToken } = await node.open();
+    const { node, keys, rootToken } = await openNode();
     refused(await node.ask('update', 'sys/unseal', { body: { reset: true } }), 400, 'vault is unsealed');
     await node.ask('update', 'sys/seal', { token: rootToken });
     await node.ask('update', 'sys/unseal', { body: { key: keys[0] } });
     const { body } = await node.ask('update', 'sys/unseal', { body: { reset: true } });
-    assert.equal((body as Body)['progress'], 0);
+    assert.equal(body.progress, 0);
   });
 
   test('refuses an invalid key', async () => {
@@ -217,8 +216,7 @@ describe('sys/unseal', () => {
   });
 
   test('is refused on an unsealed DR secondary', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     node.become('dr-secondary');
     refused(
       await node.ask('update', 'sys/unseal', { body: { key: keys[0] } }),
@@ -230,8 +228,7 @@ describe('sys/unseal', () => {
 
 describe('sys/seal', () => {
   test('needs sudo, answers 204, and then everything else answers 503', async () => {
-    const node = await systemNode();
-    const { rootToken } = await node.open();
+    const { node, rootToken } = await openNode();
     const plain = await node.tokenWith('path "sys/seal" { capabilities = ["update"] }');
     refused(await node.ask('update', 'sys/seal', { token: plain }), 403, DENIED_BY_POLICY);
     refused(await node.ask('update', 'sys/seal'), 403, 'permission denied');
@@ -242,8 +239,7 @@ describe('sys/seal', () => {
 
   test('a DR secondary seals for a DR operation token, by header or body, and for no other token', async () => {
     for (const right of [{ token: DR_TOKEN }, { body: { dr_operation_token: DR_TOKEN } }]) {
-      const node = await systemNode();
-      const { rootToken } = await node.open();
+      const { node, rootToken } = await openNode();
       node.become('dr-secondary');
       refused(await node.ask('update', 'sys/seal', { token: rootToken }), 403, 'permission denied');
       assert.equal(node.barrier.sealed(), false);
@@ -253,8 +249,7 @@ describe('sys/seal', () => {
   });
 
   test('R25: a DR secondary that cannot log the request does not seal', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     node.become('dr-secondary');
     Object.assign(node.core.audit, { localRecord: async () => Promise.reject(new Error('disk full')) });
     refused(
@@ -266,8 +261,7 @@ describe('sys/seal', () => {
   });
 
   test('an active node seals for its own tokens only', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     refused(
       await node.ask('update', 'sys/seal', { body: { dr_operation_token: DR_TOKEN } }),
       403,
@@ -279,16 +273,14 @@ describe('sys/seal', () => {
 
 describe('sys/step-down', () => {
   test('needs sudo and answers 204', async () => {
-    const node = await systemNode();
-    const { rootToken } = await node.open();
+    const { node, rootToken } = await openNode();
     refused(await node.ask('update', 'sys/step-down'), 403, 'permission denied');
     assert.equal((await node.ask('update', 'sys/step-down', { token: rootToken })).status, 204);
     assert.equal(node.stepDowns(), 1);
   });
 
   test('a DR secondary asks for a DR operation token', async () => {
-    const node = await systemNode();
-    const { rootToken } = await node.open();
+    const { node, rootToken } = await openNode();
     node.become('dr-secondary');
     refused(await node.ask('update', 'sys/step-down', { token: rootToken }), 403, 'permission denied');
     assert.equal((await node.ask('update', 'sys/step-down', { token: DR_TOKEN })).status, 204);
@@ -298,32 +290,28 @@ describe('sys/step-down', () => {
 
 describe('the encryption key', () => {
   test('a rotation shows in key-status, and older data stays readable', async () => {
-    const node = await systemNode();
-    const { rootToken: token } = await node.open();
-    const before = (await node.ask('read', 'sys/key-status', { token })).body as { data: Body };
-    assert.equal(before.data['term'], 1);
-    assert.equal((before as Body)['term'], 1, 'beside the envelope too, as in Vault');
-    assert.match(String(before.data['install_time']), /^2024-01-01T00:00:00/);
-    assert.equal(typeof before.data['encryptions'], 'number');
+    const { node, rootToken: token } = await openNode();
+    const before = (await node.ask('read', 'sys/key-status', { token })).body;
+    assert.equal(before.data.term, 1);
+    assert.equal(before.term, 1, 'beside the envelope too, as in Vault');
+    assert.match(String(before.data.install_time), /^2024-01-01T00:00:00/);
+    assert.equal(typeof before.data.encryptions, 'number');
     await node.env.clock.advance(60_000);
     assert.equal((await node.ask('update', 'sys/rotate', { token })).status, 204);
-    const after = (await node.ask('read', 'sys/key-status', { token })).body as { data: Body };
-    assert.equal(after.data['term'], 2);
-    assert.match(String(after.data['install_time']), /^2024-01-01T00:01:00/);
+    const after = (await node.ask('read', 'sys/key-status', { token })).body;
+    assert.equal(after.data.term, 2);
+    assert.match(String(after.data.install_time), /^2024-01-01T00:01:00/);
   });
 
   test('rotate needs sudo', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     const token = await node.tokenWith('path "sys/rotate" { capabilities = ["update"] }');
     refused(await node.ask('update', 'sys/rotate', { token }), 403, DENIED_BY_POLICY);
   });
 
   test('the rotation settings begin as in Vault and change one by one', async () => {
-    const node = await systemNode();
-    const { rootToken: token } = await node.open();
-    const settings = async () =>
-      ((await node.ask('read', 'sys/rotate/config', { token })).body as { data: Body }).data;
+    const { node, rootToken: token } = await openNode();
+    const settings = async () => (await node.ask('read', 'sys/rotate/config', { token })).body.data;
     const set = (body: Body) => node.ask('update', 'sys/rotate/config', { token, body });
     assert.deepEqual(await settings(), { max_operations: 3_865_470_566, enabled: true, interval: 0 });
     assert.equal((await set({ interval: '48h' })).status, 204);

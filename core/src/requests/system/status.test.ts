@@ -2,10 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NodeState } from '@holdfast/api';
 import { putJson } from '../../storage/barrier/json-entry.ts';
-import { refused, systemNode } from './testing/system-node.ts';
+import { openNode, refused, systemNode } from './testing/system-node.ts';
 import { recordVersion } from './version-history.ts';
-
-type Body = Record<string, unknown>;
 
 const PATH_DISABLED = 'path disabled in replication DR secondary mode';
 
@@ -41,8 +39,7 @@ describe('sys/health', () => {
   });
 
   test('standbyok and perfstandbyok change nothing for an active node', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     // Load balancers ask for `?standbyok`, which is an empty text.
     for (const value of ['true', '', '0']) {
       const query = { standbyok: value, perfstandbyok: value };
@@ -51,8 +48,7 @@ describe('sys/health', () => {
   });
 
   test('an empty standbyok is false, as in Vault', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     node.become('standby');
     const status = async (standbyok: string) =>
       (await node.ask('read', 'sys/health', { query: { standbyok } })).status;
@@ -76,7 +72,7 @@ describe('sys/health', () => {
 
   test('the body shows the cluster only while the node is unsealed', async () => {
     const node = await systemNode();
-    const body = async () => (await node.ask('read', 'sys/health')).body as Body;
+    const body = async () => (await node.ask('read', 'sys/health')).body;
     const closed = {
       initialized: false,
       sealed: true,
@@ -106,7 +102,7 @@ describe('sys/health', () => {
       cluster_id: 'c1',
     });
     node.become('dr-secondary');
-    assert.equal((await body())['replication_dr_mode'], 'secondary');
+    assert.equal((await body()).replication_dr_mode, 'secondary');
   });
 });
 
@@ -128,11 +124,11 @@ test('health, seal-status, leader and ha-status never contradict each other, in 
     if (state === 'sealed') await node.ask('update', 'sys/seal', asked);
     else if (state !== 'uninitialized') node.become(state);
 
-    const health = (await node.ask('read', 'sys/health')).body as Body;
-    assert.deepEqual([health['initialized'], health['sealed']], [said.initialized, said.sealed], state);
-    assert.equal(health['standby'], said.leads !== true, state);
-    const seal = (await node.ask('read', 'sys/seal-status')).body as Body;
-    assert.deepEqual([seal['initialized'], seal['sealed']], [said.initialized, said.sealed], state);
+    const health = (await node.ask('read', 'sys/health')).body;
+    assert.deepEqual([health.initialized, health.sealed], [said.initialized, said.sealed], state);
+    assert.equal(health.standby, said.leads !== true, state);
+    const seal = (await node.ask('read', 'sys/seal-status')).body;
+    assert.deepEqual([seal.initialized, seal.sealed], [said.initialized, said.sealed], state);
     assert.equal('cluster_id' in seal, !said.sealed, state);
     const leader = await node.ask('read', 'sys/leader');
     const list = await node.ask('read', 'sys/ha-status', asked);
@@ -141,13 +137,13 @@ test('health, seal-status, leader and ha-status never contradict each other, in 
       refused(list, 503, 'Vault is sealed');
       continue;
     }
-    const { is_self: isSelf, active_time: activeTime, ...named } = leader.body as Body;
+    const { is_self: isSelf, active_time: activeTime, ...named } = leader.body;
     assert.deepEqual([isSelf, activeTime], [said.leads, '2024-01-02T00:00:00Z'], state);
-    const [listed] = (list.body as { data: { nodes: readonly Body[] } }).data.nodes;
-    assert.equal(listed?.['active_node'], said.leads, state);
+    const [listed] = list.body.data.nodes;
+    assert.equal(listed?.active_node, said.leads, state);
     assert.deepEqual(
-      [named['leader_address'], named['leader_cluster_address']],
-      [listed?.['api_address'], listed?.['cluster_address']],
+      [named.leader_address, named.leader_cluster_address],
+      [listed?.api_address, listed?.cluster_address],
       state,
     );
   }
@@ -167,7 +163,7 @@ describe('sys/leader', () => {
     };
     assert.deepEqual((await node.ask('read', 'sys/leader')).body, alone);
     await node.open();
-    const { last_wal: lastWal, ...open } = (await node.ask('read', 'sys/leader')).body as Body;
+    const { last_wal: lastWal, ...open } = (await node.ask('read', 'sys/leader')).body;
     assert.deepEqual(open, alone);
     assert.ok(Number(lastWal) > 0);
   });
@@ -175,8 +171,8 @@ describe('sys/leader', () => {
   test('with raft storage it reports the log indexes, but not while sealed', async () => {
     const node = await systemNode({ storageType: 'raft' });
     const indexes = async () => {
-      const body = (await node.ask('read', 'sys/leader')).body as Body;
-      return [body['raft_committed_index'], body['raft_applied_index']];
+      const body = (await node.ask('read', 'sys/leader')).body;
+      return [body.raft_committed_index, body.raft_applied_index];
     };
     assert.deepEqual(await indexes(), [undefined, undefined]);
     await node.open();
@@ -188,9 +184,9 @@ describe('sys/leader', () => {
     const node = await systemNode({ haEnabled: true });
     refused(await node.ask('read', 'sys/leader'), 503, 'Vault is sealed');
     await node.open();
-    const body = (await node.ask('read', 'sys/leader')).body as Body;
+    const body = (await node.ask('read', 'sys/leader')).body;
     assert.deepEqual(
-      [body['is_self'], body['active_time'], body['leader_address'], body['leader_cluster_address']],
+      [body.is_self, body.active_time, body.leader_address, body.leader_cluster_address],
       [true, '2024-01-02T00:00:00Z', 'https://a.example:8200', 'https://a.example:8201'],
     );
   });
@@ -198,12 +194,11 @@ describe('sys/leader', () => {
 
 describe('sys/ha-status', () => {
   test('lists this node to callers with a token, and to all on a DR secondary', async () => {
-    const node = await systemNode();
-    const { rootToken: token } = await node.open();
+    const { node, rootToken: token } = await openNode();
     refused(await node.ask('read', 'sys/ha-status'), 403, 'permission denied');
     const { status, body } = await node.ask('read', 'sys/ha-status', { token });
     assert.equal(status, 200);
-    assert.deepEqual((body as { data: Body }).data, {
+    assert.deepEqual(body.data, {
       nodes: [
         {
           hostname: 'node-a',
@@ -222,30 +217,27 @@ describe('sys/ha-status', () => {
 
 describe('facts of the node', () => {
   test('host-info and the sanitized configuration need a token', async () => {
-    const node = await systemNode();
-    const { rootToken: token } = await node.open();
+    const { node, rootToken: token } = await openNode();
     for (const path of ['sys/host-info', 'sys/config/state/sanitized']) {
       refused(await node.ask('read', path), 403, 'permission denied');
     }
-    const host = (await node.ask('read', 'sys/host-info', { token })).body as { data: Body };
-    assert.deepEqual(host.data['host'], { hostname: 'node-a' });
-    assert.ok(Array.isArray(host.data['background_jobs']));
-    const config = (await node.ask('read', 'sys/config/state/sanitized', { token })).body as { data: Body };
+    const host = (await node.ask('read', 'sys/host-info', { token })).body;
+    assert.deepEqual(host.data.host, { hostname: 'node-a' });
+    assert.ok(Array.isArray(host.data.background_jobs));
+    const config = (await node.ask('read', 'sys/config/state/sanitized', { token })).body;
     assert.deepEqual(config.data, { api_addr: 'https://a.example:8200' });
   });
 
   test('seal-protected data is under the current keys, and a repeated request changes nothing', async () => {
-    const node = await systemNode();
-    const { rootToken: token } = await node.open();
+    const { node, rootToken: token } = await openNode();
     assert.equal((await node.ask('update', 'sys/sealwrap/rewrap', { token })).status, 204);
     const { body } = await node.ask('read', 'sys/sealwrap/rewrap', { token });
     const entries = { failed: 0, processed: 1, succeeded: 1 };
-    assert.deepEqual((body as { data: Body }).data, { entries, is_running: false });
+    assert.deepEqual(body.data, { entries, is_running: false });
   });
 
   test('version-history lists the version that health names, with the releases of this product', async () => {
-    const node = await systemNode();
-    const { rootToken: token } = await node.open();
+    const { node, rootToken: token } = await openNode();
     const { core, env } = node;
     const written = [{ version: '0.1.0', buildDate: '2024-01-01T00:00:00Z', time: 0 }];
     // As the first release wrote it, without saying whose API it implements.
@@ -262,7 +254,7 @@ describe('facts of the node', () => {
       await env.clock.advance(1000);
     }
     const { body } = await node.ask('list', 'sys/version-history', { token });
-    assert.deepEqual((body as { data: Body }).data, {
+    assert.deepEqual(body.data, {
       keys: ['1.18.3', '1.19.0'],
       key_info: {
         '1.18.3': {
@@ -279,8 +271,8 @@ describe('facts of the node', () => {
         },
       },
     });
-    const health = (await node.ask('read', 'sys/health')).body as Body;
-    assert.equal(health['version'], '2.0.1');
+    const health = (await node.ask('read', 'sys/health')).body;
+    assert.equal(health.version, '2.0.1');
   });
 });
 
@@ -303,8 +295,7 @@ describe('sys/metrics', () => {
   });
 
   test('distinguishes a fenced primary from a standby node', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     for (const state of ['fenced', 'standby', 'active'] as const) {
       node.become(state);
       await node.ask('read', 'sys/metrics', { unauthenticatedMetrics: true });

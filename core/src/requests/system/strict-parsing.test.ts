@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemNode } from './testing/system-node.ts';
+import { openNode } from './testing/system-node.ts';
 
 const TWICE = 'path "a" {\ncapabilities = ["read"]\ncapabilities = ["list"]\n}';
 
@@ -10,8 +10,7 @@ for (const [strictParsing, refused] of [
   [true, ['new', 'legacy', 'imported', 'empty segment']],
 ] as const) {
   test(`with strict_parsing ${strictParsing ?? 'unset'}, these policies are refused: ${refused.join(', ') || 'none'}`, async () => {
-    const node = await systemNode({ strictParsing });
-    const token = (await node.open()).rootToken;
+    const { node, rootToken: token } = await openNode({ strictParsing });
     const found: string[] = [];
     for (const [name, path, body] of [
       ['new', 'sys/policies/acl/a', { policy: TWICE }],
@@ -28,8 +27,7 @@ for (const [strictParsing, refused] of [
 }
 
 test('a stored policy with a repeated key can be written again and patched, but not edited', async () => {
-  const node = await systemNode();
-  const token = (await node.open()).rootToken;
+  const { node, rootToken: token } = await openNode();
   const ask = (operation: 'update' | 'patch', body: Record<string, string>) =>
     node.ask(operation, 'sys/policies/acl/a', { token, body });
   await ask('update', { policy: TWICE, semantics: 'holdfast' });

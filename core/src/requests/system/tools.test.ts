@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedFixture } from '../kernel/testing/mounted.ts';
+import { mountedFixture, refused } from '../kernel/testing/mounted.ts';
 import { systemRoutes } from './routes.ts';
 
 test('random bytes have the requested count, format and source', async () => {
   const { ask } = await mountedFixture(systemRoutes);
   const bytes = async (path: string, body: object = {}) => {
     const { data } = await ask('update', path, { body: { ...body } });
-    return (data as { random_bytes: string }).random_bytes;
+    return data.random_bytes;
   };
   assert.equal(Buffer.from(await bytes('sys/tools/random'), 'base64').length, 32);
   assert.match(await bytes('sys/tools/random', { bytes: 4, format: 'hex' }), /^[0-9a-f]{8}$/);
@@ -40,7 +40,7 @@ test('invalid requests for random bytes are refused with Vault’s texts', async
     ],
   ];
   for (const [path, body, error] of cases) {
-    assert.deepEqual(await ask('update', path, { body: { ...body } }), { status: 400, errors: [error] });
+    refused(await ask('update', path, { body: { ...body } }), 400, error);
   }
 });
 
@@ -86,9 +86,6 @@ test('what cannot be hashed is refused in Vault’s words', async () => {
     [{ input: 'YQ==', format: 'x' }, 'unsupported encoding format x; must be "hex" or "base64"'],
   ];
   for (const [body, error] of cases) {
-    assert.deepEqual(await ask('update', 'sys/tools/hash', { body: { ...body } }), {
-      status: 400,
-      errors: [error],
-    });
+    refused(await ask('update', 'sys/tools/hash', { body: { ...body } }), 400, error);
   }
 });

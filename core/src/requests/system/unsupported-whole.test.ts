@@ -1,19 +1,10 @@
 /** A request is either honoured or refused, never ignored: namespaces, unsupported Vault fields, and nested settings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { OperationName } from '@holdfast/api';
-import { BACKENDS } from '../../backends/backends.ts';
-import type { AnyJson } from '../../testing/backends/pki.ts';
-import { type RequestOptions, systemNode } from './testing/system-node.ts';
+import { openNode } from './testing/system-node.ts';
 
 async function node() {
-  const made = await systemNode(
-    {},
-    BACKENDS.flatMap(({ routes }) => routes),
-  );
-  const { rootToken } = await made.open();
-  const ask = (operation: OperationName, path: string, asked: RequestOptions = {}): Promise<AnyJson> =>
-    made.ask(operation, path, { token: rootToken, ...asked });
+  const { ask } = await openNode();
   const write = (path: string, body: object) => ask('update', path, { body: { ...body } });
   await write('sys/mounts/kv', { type: 'kv' });
   return { ask, write };

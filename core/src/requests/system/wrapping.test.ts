@@ -1,37 +1,19 @@
 /** Response wrapping through the whole pipeline over a real ledger, where transactions do conflict. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { cubbyholeRoutes } from '../../backends/engines/cubbyhole/backend.ts';
+import type { AnyJson } from '../../model/logical/testing/request.ts';
 import { parseJwt } from '../../model/wrapping/jwt.ts';
-import { systemNode } from './testing/system-node.ts';
-
-type Body = {
-  readonly errors?: readonly string[];
-  readonly data: Record<string, unknown> | null;
-  readonly auth: Record<string, unknown> | null;
-  readonly wrap_info: Record<string, unknown> | null;
-  readonly warnings: readonly string[] | null;
-  readonly request_id: string;
-};
+import { flatClientOf, openNode } from './testing/system-node.ts';
 
 const INVALID = { status: 400, errors: ['wrapping token is not valid or does not exist'] };
 
 async function wrappingNode() {
-  const node = await systemNode({}, [...tokenRoutes, ...cubbyholeRoutes]);
-  const { rootToken } = await node.open();
-  const ask = async (...args: Parameters<typeof node.ask>) => {
-    const { status, body } = await node.ask(...args);
-    return { status, ...(body === '' ? {} : (body as Body)) } as Body & { status: number };
-  };
-  const wrap = async (format: 'token' | 'jwt' = 'token') => {
-    const answer = await ask('read', 'auth/token/lookup-self', {
-      token: rootToken,
-      wrapTtlMs: 300_000,
-      wrapFormat: format,
-    });
-    return answer.wrap_info ?? assert.fail('not wrapped');
-  };
+  const { node, rootToken } = await openNode();
+  const ask = flatClientOf<AnyJson>(node, undefined);
+  /** Returns a wrapping token for the lookup of the root token. */
+  const wrap = async (wrapFormat: 'token' | 'jwt' = 'token'): Promise<string> =>
+    (await ask('read', 'auth/token/lookup-self', { token: rootToken, wrapTtlMs: 300_000, wrapFormat }))
+      .wrap_info.token;
   return { ...node, ask, rootToken, wrap };
 }
 
@@ -42,10 +24,10 @@ test('only a caller with a valid token can have a public response wrapped, and s
     status: 403,
     errors: ['response wrapping needs a valid token, except for a login'],
   });
-  assert.match(String((await wrapped(rootToken)).wrap_info?.['token']), /^hvs\./);
-  const token = String((await wrap())['token']);
+  assert.match(String((await wrapped(rootToken)).wrap_info?.token), /^hvs\./);
+  const token = await wrap();
   const again = await ask('update', 'sys/wrapping/unwrap', { token, wrapTtlMs: 300_000 });
-  assert.match(String(again.wrap_info?.['token']), /^hvs\./);
+  assert.match(String(again.wrap_info?.token), /^hvs\./);
 });
 
 test('a wrapped response reveals only the wrap info', async () => {
@@ -66,7 +48,7 @@ test('unwrapping: the token as the token of the call or in the body, with or wit
   const { ask, rootToken, wrap } = await wrappingNode();
   for (const format of ['token', 'jwt'] as const) {
     for (const way of ['header', 'body', 'body and header'] as const) {
-      const token = String((await wrap(format))['token']);
+      const token = await wrap(format);
       const asked = {
         ...(way !== 'header' && { body: { token } }),
         ...(way === 'header' && { token }),
@@ -74,7 +56,7 @@ test('unwrapping: the token as the token of the call or in the body, with or wit
       };
       const answer = await ask('update', 'sys/wrapping/unwrap', asked);
       assert.equal(answer.status, 200, `${format} ${way}`);
-      assert.equal(answer.data?.['display_name'], 'root');
+      assert.equal(answer.data?.display_name, 'root');
       const again = await ask('update', 'sys/wrapping/unwrap', asked);
       assert.deepEqual({ status: again.status, errors: again.errors }, INVALID);
     }
@@ -83,7 +65,7 @@ test('unwrapping: the token as the token of the call or in the body, with or wit
 
 test('of twenty requests at once exactly one unwraps', async () => {
   const { ask, wrap } = await wrappingNode();
-  const token = String((await wrap('jwt'))['token']);
+  const token = await wrap('jwt');
   const answers = await Promise.all(
     Array.from({ length: 20 }, () => ask('update', 'sys/wrapping/unwrap', { body: { token } })),
   );
@@ -100,15 +82,15 @@ test('unwrapping a login does not revoke its token', async () => {
     body: { policies: ['default'], ttl: '1h' },
     wrapTtlMs: 60_000,
   });
-  const answer = await ask('update', 'sys/wrapping/unwrap', { body: { token: made.wrap_info?.['token'] } });
-  assert.equal(made.wrap_info?.['wrapped_accessor'], answer.auth?.['accessor']);
-  const token = String(answer.auth?.['client_token']);
+  const answer = await ask('update', 'sys/wrapping/unwrap', { body: { token: made.wrap_info?.token } });
+  assert.equal(made.wrap_info?.wrapped_accessor, answer.auth?.accessor);
+  const token = String(answer.auth?.client_token);
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 200);
 });
 
 test('lookup needs no caller token and does not consume the wrapping token', async () => {
   const { ask, wrap } = await wrappingNode();
-  const token = String((await wrap())['token']);
+  const token = await wrap();
   const expected = {
     creation_ttl: 300,
     creation_time: '2024-01-01T00:00:00Z',
@@ -134,7 +116,7 @@ test('wrap gives the body back, wrapped, and only wrapped', async () => {
     wrapTtlMs: 60_000,
     wrapFormat: 'jwt',
   });
-  const token = String(jwt.wrap_info?.['token']);
+  const token = String(jwt.wrap_info?.token);
   assert.match(token, /^hvs\./, 'nobody gets a JWT signed for what he wrote himself');
   assert.deepEqual((await ask('update', 'sys/wrapping/unwrap', { token })).data, body);
   assert.equal((await ask('update', 'sys/wrapping/wrap', { body, wrapTtlMs: 60_000 })).status, 403);
@@ -142,30 +124,27 @@ test('wrap gives the body back, wrapped, and only wrapped', async () => {
 
 test('rewrap moves the response, and invalidates the old token', async () => {
   const { ask, rootToken, wrap } = await wrappingNode();
-  const old = String((await wrap())['token']);
+  const old = await wrap();
   assert.equal((await ask('update', 'sys/wrapping/rewrap', { body: { token: old } })).status, 403);
   const moved = await ask('update', 'sys/wrapping/rewrap', { token: rootToken, body: { token: old } });
-  assert.deepEqual(
-    [moved.wrap_info?.['ttl'], moved.wrap_info?.['creation_path']],
-    [300, 'auth/token/lookup-self'],
-  );
+  assert.deepEqual([moved.wrap_info?.ttl, moved.wrap_info?.creation_path], [300, 'auth/token/lookup-self']);
   assert.equal((await ask('update', 'sys/wrapping/unwrap', { body: { token: old } })).status, 400);
-  const answer = await ask('update', 'sys/wrapping/unwrap', { body: { token: moved.wrap_info?.['token'] } });
-  assert.equal(answer.data?.['display_name'], 'root');
+  const answer = await ask('update', 'sys/wrapping/unwrap', { body: { token: moved.wrap_info?.token } });
+  assert.equal(answer.data?.display_name, 'root');
 });
 
 test('old clients read the response from the cubbyhole of the wrapping token, once', async () => {
   const { ask, wrap } = await wrappingNode();
-  const token = String((await wrap())['token']);
+  const token = await wrap();
   const first = await ask('read', 'cubbyhole/response', { token });
-  assert.equal(JSON.parse(String(first.data?.['response'])).data.display_name, 'root');
+  assert.equal(JSON.parse(String(first.data?.response)).data.display_name, 'root');
   assert.equal((await ask('read', 'cubbyhole/response', { token })).status, 403);
 });
 
 test('a wrapping token can do nothing else', async () => {
   const { ask, wrap } = await wrappingNode();
   for (const path of ['auth/token/lookup-self', 'sys/mounts', 'cubbyhole/wrapinfo']) {
-    const token = String((await wrap())['token']);
+    const token = await wrap();
     assert.equal((await ask('read', path, { token })).status, 403, path);
   }
 });
@@ -173,10 +152,10 @@ test('a wrapping token can do nothing else', async () => {
 test('anybody may fetch the public key, and it verifies the wrapping tokens of this cluster', async () => {
   const { ask, wrap, env } = await wrappingNode();
   const { data } = await ask('read', 'sys/wrapping/pubkey');
-  const token = String((await wrap('jwt'))['token']);
+  const token = await wrap('jwt');
   assert.deepEqual((await ask('read', 'sys/wrapping/pubkey')).data, data, 'the key stays');
   assert.deepEqual(Object.keys(data ?? {}), ['jwt_x', 'jwt_y', 'jwt_curve']);
-  assert.equal(data?.['jwt_curve'], 'p521');
+  assert.equal(data?.jwt_curve, 'p521');
   const coordinate = (name: string) => {
     const hex = BigInt(String(data?.[name])).toString(16).padStart(132, '0');
     return Buffer.from(hex, 'hex').toString('base64url');

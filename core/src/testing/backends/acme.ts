@@ -1,7 +1,8 @@
 /** A PKI mount with ACME, and clients and hosts in memory. */
 import { createHash, generateKeyPairSync, sign } from 'node:crypto';
 import { certify } from '../../base/x509/testing/authority.ts';
-import { type AnyJson, pkiWorld } from './pki.ts';
+import type { AnyJson } from '../../model/logical/testing/request.ts';
+import { pkiWorld } from './pki.ts';
 
 export const BASE = 'https://vault.example/v1/pki/';
 const encoded = (value: unknown) =>

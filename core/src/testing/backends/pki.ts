@@ -7,10 +7,8 @@ import { X509Crl } from '@peculiar/x509';
 import { pkiBackend } from '../../backends/engines/pki/backend.ts';
 import type { AcmeValidation } from '../../base/outside.ts';
 import { unreachableOutside } from '../../base/testing/outside.ts';
+import type { AnyJson } from '../../model/logical/testing/request.ts';
 import { type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
-
-// biome-ignore lint/suspicious/noExplicitAny: tests look into answers of many shapes
-export type AnyJson = any;
 
 export const HOUR_MS = 3_600_000;
 export const EC = { key_type: 'ec' };

@@ -9,6 +9,7 @@ import { memoryFile, TestVault } from '../../convert/source/testing/vault.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import { memoryEngine } from '../../storage/engine/memory.ts';
 import type { KeyWrapper } from '../../storage/seal/key-wrapper.ts';
+import { NO_BACKUP_EDGE } from '../backup-edge.ts';
 import { type TestMount, TestSource } from './source.ts';
 
 export const [FIRST, SECOND] = ['https://one.test:8200', 'https://two.test:8200'];
@@ -45,10 +46,7 @@ export class SourceCluster {
 
   /** The body of a snapshot is the number of its file. */
   readonly edge: BackupEdge = {
-    suggestedDirectory: '',
-    destination: () => assert.fail('no backup runs'),
-    pack: () => assert.fail('no backup runs'),
-    readRequest: () => assert.fail('no drill runs'),
+    ...NO_BACKUP_EDGE,
     unpack: (bytes) => {
       const file = bytes[Symbol.asyncIterator]()
         .next()

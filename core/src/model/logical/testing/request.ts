@@ -1,6 +1,9 @@
 /** Requests for tests. */
 import type { Request } from '../request.ts';
 
+// biome-ignore lint/suspicious/noExplicitAny: tests look into responses of many shapes
+export type AnyJson = any;
+
 /** A request from loopback that has nothing but what is `given`. */
 export function testRequest(given: Pick<Request, 'operation' | 'path'> & Partial<Request>): Request {
   return {

@@ -7,6 +7,7 @@ import { mapStore } from '../../../storage/engine/testing/map-store.ts';
 import { createToken, type TokenSpec } from '../create.ts';
 import type { TokenDeps } from '../deps.ts';
 import { lookupToken } from '../lookup.ts';
+import { revokeTree } from '../revoke.ts';
 
 export const HOUR_MS = 3_600_000;
 
@@ -46,12 +47,22 @@ export function tokenWorld() {
       },
     },
   };
+  const create = (spec: Partial<TokenSpec> = {}) =>
+    store.transact((tx: Tx) => createToken(tx, deps, { ...SPEC, ...spec }));
   return {
     store,
     env,
     deps,
-    create: (spec: Partial<TokenSpec> = {}) =>
-      store.transact((tx: Tx) => createToken(tx, deps, { ...SPEC, ...spec })),
+    create,
+    async createMany(count: number, spec: Partial<TokenSpec> = {}) {
+      const made = [];
+      while (made.length < count) made.push(await create(spec));
+      return made;
+    },
+    revoke: (id: string, inlineRowsMax?: number) =>
+      store.transact((tx) => revokeTree(tx, deps, id, inlineRowsMax)),
+    /** Moves the clock, without running timers. */
+    pass: (ms: number) => env.clock.setNow(env.clock.now() + ms),
     lookup: (text: string) => store.read((tx: Tx) => lookupToken(tx, deps, text)),
     /** Keys below a prefix. */
     rows: (prefix: string) => store.dump().filter((row) => row.startsWith(prefix)),

@@ -1,6 +1,6 @@
 /** Calls a single handler with validated fields, without the request pipeline. For unit tests of endpoints. */
 
-import type { OperationName } from '@holdfast/api';
+import { declare, type OperationName } from '@holdfast/api';
 import { AssertionError } from '../../../base/assert.ts';
 import { Memory } from '../../../base/memory.ts';
 import type { Outside } from '../../../base/outside.ts';
@@ -46,6 +46,16 @@ export const TEST_MOUNT: MountEntry = {
   config: DEFAULT_CONFIG,
   runningVersion: '',
 };
+
+/** An endpoint that takes every path of a KV mount of version 1, for tests that need a handler of their own. */
+export const ANY_PATH = declare({
+  backend: 'kv-v1',
+  path: '{path...}',
+  synopsis: '',
+  description: '',
+  fields: { path: { type: 'string', in: 'path', description: '' } },
+  operations: { update: { summary: '', access: 'token' } },
+});
 
 export const SYSTEM_TTL_MS = 768 * 3_600_000;
 

@@ -3,6 +3,7 @@
  * tests of engines and of what sys/* says about mounts.
  */
 
+import { deepEqual } from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { assert } from '../../../base/assert.ts';
@@ -14,8 +15,8 @@ import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import type { Caller, Route } from '../../../model/logical/context.ts';
 import { ExternalCallNeeded } from '../../../model/logical/external-call.ts';
-import type { Json } from '../../../model/logical/request.ts';
-import { testRequest } from '../../../model/logical/testing/request.ts';
+import type { Json, Response } from '../../../model/logical/request.ts';
+import { type AnyJson, testRequest } from '../../../model/logical/testing/request.ts';
 import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
 import { addMount, type MountDeps } from '../../../model/mounts/lifecycle.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -29,11 +30,11 @@ import { testMounts } from './mounts.ts';
 
 export type Outcome = {
   readonly status: number;
-  readonly data?: unknown;
+  readonly data?: AnyJson;
   readonly warnings?: readonly string[];
   readonly errors?: readonly string[];
   readonly leaseDurationSeconds?: number;
-  readonly bare?: unknown;
+  readonly bare?: AnyJson;
 };
 
 export type RequestOptions = {
@@ -127,50 +128,23 @@ export async function mountedFixture(systemRoutes: readonly Route[] = [], checkW
   /** Sends a request as a client does. A refusal is returned like any other outcome. */
   async function ask(operation: OperationName, path: string, asked: RequestOptions = {}): Promise<Outcome> {
     try {
-      const handlerFor = ({ route }: Found) => {
-        const handler = route.handlers[operation];
-        assert(handler !== undefined, `${route.endpoint.path} has no ${operation}`);
-        return handler;
-      };
-      const answer = async (found: Found, finding?: unknown) => {
-        const { context, warnings: before } = found;
-        const response = await handlerFor(found)(context, finding);
-        const warnings = [...before, ...(response.warnings ?? [])];
-        return {
-          status: response.status ?? 200,
-          // As a client reads it.
-          ...(response.data !== undefined && { data: JSON.parse(JSON.stringify(response.data)) }),
-          ...(response.bare !== undefined && { bare: JSON.parse(JSON.stringify(response.bare)) }),
-          ...(warnings.length > 0 && { warnings }),
-          ...(response.leaseDurationSeconds !== undefined && {
-            leaseDurationSeconds: response.leaseDurationSeconds,
-          }),
-        };
-      };
-      const atOnce = () => locate(operation, path, asked, (found) => answer(found));
+      const { handler, mount } = await locate(operation, path, asked, async ({ route, context }) => ({
+        handler: route.handlers[operation],
+        mount: context.mount,
+      }));
+      assert(handler !== undefined, `${path} has no ${operation}`);
+      const answer = (finding?: unknown) =>
+        locate(operation, path, asked, async ({ context, warnings }) =>
+          outcomeOf(await handler(context, finding), warnings),
+        );
+      const steps = handler.externalSteps;
+      if (steps === undefined) return await answer();
       const theLongWay = async () => {
-        const asking = await locate(operation, path, asked, async (found) => {
-          const { externalSteps } = handlerFor(found);
-          return (
-            externalSteps && {
-              externalSteps,
-              mount: found.context.mount,
-              question: await externalSteps.prepare(found.context),
-            }
-          );
-        });
-        const finding =
-          asking && (await asking.externalSteps.call(asking.question, externalContextOf(core, asking.mount)));
-        return locate(operation, path, asked, (found) => answer(found, finding));
+        const question = await locate(operation, path, asked, ({ context }) => steps.prepare(context));
+        return answer(await steps.call(question, externalContextOf(core, mount)));
       };
-      const hasLocalPath = await locate(
-        operation,
-        path,
-        asked,
-        async (found) => handlerFor(found).externalSteps?.hasLocalPath,
-      );
-      if (!hasLocalPath) return await theLongWay();
-      return await atOnce().catch((failure: unknown) => {
+      if (!steps.hasLocalPath) return await theLongWay();
+      return await answer().catch((failure: unknown) => {
         if (failure instanceof ExternalCallNeeded) return theLongWay();
         throw failure;
       });
@@ -188,4 +162,20 @@ export async function mountedFixture(systemRoutes: readonly Route[] = [], checkW
   }
 
   return { ask, asksFor, store, env, deps, core, routes, revoked };
+}
+
+/** A response as a client reads it. `before` are the warnings about its request. */
+function outcomeOf(
+  { status = 200, data, bare, leaseDurationSeconds, ...response }: Response,
+  before: readonly string[],
+): Outcome {
+  const warnings = [...before, ...(response.warnings ?? [])];
+  return JSON.parse(
+    JSON.stringify({ status, data, bare, leaseDurationSeconds, ...(warnings.length > 0 && { warnings }) }),
+  );
+}
+
+/** Asserts that `outcome` is a refusal with this status, and `message` as its only error. */
+export function refused(outcome: Outcome, status: number, message: string): void {
+  deepEqual(outcome, { status, errors: [message] });
 }

@@ -201,11 +201,7 @@ test('a private key is refused where a public one is expected, and not echoed', 
 });
 
 test('a field called __proto__ changes no prototype', () => {
-  const body = JSON.parse('{"id": "i", "meta": {"__proto__": "x"}}') as Record<string, unknown>;
-  const meta = validateFields(endpoint, 'update', { name: 'n' }, body, {}).fields['meta'] as Record<
-    string,
-    unknown
-  >;
+  const meta = Object(check(JSON.parse('{"meta": {"__proto__": "x"}}')).fields['meta']);
   assert.equal(Object.getPrototypeOf(meta), null);
   assert.deepEqual(Object.keys(meta), ['__proto__']);
 });
@@ -227,16 +223,12 @@ test('the error for a value of the wrong type names that type', () => {
 
 test('the query is read for requests without a body, and query-only fields nowhere else', () => {
   const asked = declare({
-    backend: 'sys',
-    path: 'y',
-    synopsis: '',
-    description: '',
+    ...endpoint,
     fields: {
       plain: { type: 'string', description: '' },
       tags: { type: 'list', description: '' },
       version: { type: 'int', in: 'query', description: '' },
     },
-    operations: { read: { summary: '', access: 'token' }, update: { summary: '', access: 'token' } },
   });
   const query = { plain: ['q'], tags: ['a', 'b'], version: ['2'] };
   for (const operation of ['read', 'list', 'delete'] as const) {
@@ -259,14 +251,7 @@ test('the query is read for requests without a body, and query-only fields nowhe
 });
 
 test('an inherited property does not count as given', () => {
-  const inherits = declare({
-    backend: 'sys',
-    path: 'z',
-    synopsis: '',
-    description: '',
-    fields: { constructor: { type: 'any', description: '' } },
-    operations: { update: { summary: '', access: 'token' } },
-  });
+  const inherits = declare({ ...endpoint, fields: { constructor: { type: 'any', description: '' } } });
   const { fields, given } = validateFields(inherits, 'update', {}, {}, Object.create(null));
   assert.deepEqual([Object.keys(fields), [...given]], [[], []]);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedFixture } from '../../kernel/testing/mounted.ts';
+import { mountedFixture, refused } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
 test('cross-origin rules are off until set, and off again when deleted', async () => {
@@ -30,12 +30,10 @@ test('cross-origin rules without a clear origin are refused', async () => {
       errors: ['at least one origin or the wildcard must be provided'],
     });
   }
-  assert.deepEqual(
+  refused(
     await ask('update', 'sys/config/cors', { body: { allowed_origins: ['*', 'https://a.example'] } }),
-    {
-      status: 400,
-      errors: ["to allow all origins the '*' must be the only value for allowed_origins"],
-    },
+    400,
+    "to allow all origins the '*' must be the only value for allowed_origins",
   );
 });
 
@@ -66,10 +64,7 @@ test('headers that would break the response are refused', async () => {
     ['X-One', ['a\r\nX-Two: b'], 'a header value has no line breaks'],
   ];
   for (const [name, values, error] of cases) {
-    assert.deepEqual(await ask('update', `sys/config/ui/headers/${name}`, { body: { values } }), {
-      status: 400,
-      errors: [error],
-    });
+    refused(await ask('update', `sys/config/ui/headers/${name}`, { body: { values } }), 400, error);
   }
 });
 

@@ -2,31 +2,34 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { fromHex, toBase64 } from '../../../base/bytes.ts';
 import { ATTEMPTS_PER_ADDRESS_MAX, CEREMONY_WINDOW_MS } from '../../../base/limits.ts';
-import { refused, systemNode } from '../testing/system-node.ts';
+import type { AnyJson } from '../../../model/logical/testing/request.ts';
+import { openNode, refused, type SystemNode, systemNode } from '../testing/system-node.ts';
 
 type Body = Record<string, unknown>;
-type Node = Awaited<ReturnType<typeof systemNode>>;
 
 const ROOT = 'sys/generate-root';
 const OPERATION_TOKEN = 'sys/replication/dr/secondary/generate-operation-token';
 const PERMISSION_DENIED = 'permission denied';
 const DENIED_BY_POLICY = '1 error occurred:\n\t* permission denied\n\n';
 
-async function start(node: Node, path: string, body: Body = {}): Promise<{ nonce: string; otp: string }> {
+async function start(
+  node: SystemNode,
+  path: string,
+  body: Body = {},
+): Promise<{ nonce: string; otp: string }> {
   const answer = await node.ask('update', `${path}/attempt`, { body });
   assert.equal(answer.status, 200);
-  return answer.body as { nonce: string; otp: string };
+  return answer.body;
 }
 
-async function token(node: Node, encoded: unknown, otp: string): Promise<string> {
+async function token(node: SystemNode, encoded: unknown, otp: string): Promise<string> {
   const { body } = await node.ask('update', 'sys/decode-token', { body: { encoded_token: encoded, otp } });
-  return String((body as { data: Body }).data['token']);
+  return String(body.data.token);
 }
 
 describe('sys/generate-root', () => {
   test('generates a root token that works, from hex and base64 shares', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const { nonce, otp } = await start(node, ROOT);
     const first = await node.ask('update', `${ROOT}/update`, { body: { key: keys[0], nonce } });
     assert.deepEqual(first.body, {
@@ -42,38 +45,36 @@ describe('sys/generate-root', () => {
       otp_length: 0,
     });
     const key = toBase64(fromHex(keys[1] ?? '') ?? new Uint8Array());
-    const last = (await node.ask('update', `${ROOT}/update`, { body: { key, nonce } })).body as Body;
-    assert.deepEqual([last['complete'], last['encoded_root_token']], [true, last['encoded_token']]);
-    const made = await token(node, last['encoded_token'], otp);
+    const last = (await node.ask('update', `${ROOT}/update`, { body: { key, nonce } })).body;
+    assert.deepEqual([last.complete, last.encoded_root_token], [true, last.encoded_token]);
+    const made = await token(node, last.encoded_token, otp);
     assert.equal((await node.ask('read', 'sys/host-info', { token: made })).status, 200);
   });
 
   test('is the same ceremony under the path of OpenBao', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const started = await node.ask('update', 'sys/generate-root-token/attempt');
-    const { nonce, otp } = (started.body as { data: { nonce: string; otp: string } }).data;
+    const { nonce, otp } = started.body.data;
     await node.ask('update', `${ROOT}/update`, { body: { key: keys[0], nonce } });
     const last = await node.ask('update', 'sys/generate-root-token/update', {
       body: { key: keys[1], nonce },
     });
-    const made = await token(node, (last.body as { data: Body }).data['encoded_token'], otp);
+    const made = await token(node, last.body.data.encoded_token, otp);
     const rotated = await node.ask('update', 'sys/rotate/keyring', { token: made });
     assert.equal(rotated.status, 204);
     const { body } = await node.ask('read', 'sys/key-status', { token: made });
-    assert.equal((body as { data: Body }).data['term'], 2);
+    assert.equal(body.data.term, 2);
   });
 
   test('with a legacy OTP generates a root token in UUID form that works', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const otp = 'HenFLWmt0AgrjWJp/RECzQ==';
     const { nonce } = await start(node, ROOT, { otp });
-    let last: Body = {};
+    let last: AnyJson;
     for (const key of keys.slice(0, 2)) {
-      last = (await node.ask('update', `${ROOT}/update`, { body: { key, nonce } })).body as Body;
+      last = (await node.ask('update', `${ROOT}/update`, { body: { key, nonce } })).body;
     }
-    const made = await token(node, last['encoded_token'], otp);
+    const made = await token(node, last.encoded_token, otp);
     assert.match(made, /^[0-9a-f-]{36}$/);
     assert.equal((await node.ask('read', 'sys/host-info', { token: made })).status, 200);
   });
@@ -103,18 +104,16 @@ describe('sys/generate-root', () => {
   });
 
   test('DELETE cancels and always answers 204', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     await start(node, ROOT, { attempt: true });
     for (const _ of [1, 2]) assert.equal((await node.ask('delete', `${ROOT}/attempt`)).status, 204);
-    assert.equal(((await node.ask('read', `${ROOT}/attempt`)).body as Body)['started'], false);
+    assert.equal((await node.ask('read', `${ROOT}/attempt`)).body.started, false);
   });
 });
 
 describe('a cancellation', () => {
   test('names its attempt in the body or in the query, and may be repeated', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     const path = `${ROOT}/attempt`;
     for (let n = 0; n < ATTEMPTS_PER_ADDRESS_MAX; n++) {
       await start(node, ROOT);
@@ -127,7 +126,7 @@ describe('a cancellation', () => {
       const named = n % 2 === 0 ? { body: { nonce } } : { query: { nonce } };
       assert.equal((await node.ask('delete', path, named)).status, 204);
     }
-    assert.equal(((await node.ask('read', path)).body as Body)['started'], false);
+    assert.equal((await node.ask('read', path)).body.started, false);
   });
 });
 
@@ -150,21 +149,19 @@ describe('generate-operation-token', () => {
   });
 
   test('is offered instead of a root token by a cluster that serves no clients, before a key is submitted', async () => {
-    const node = await systemNode();
-    await node.open();
+    const { node } = await openNode();
     for (const role of ['dr-secondary', 'fenced'] as const) {
       node.become(role);
       const { status, body } = await node.ask('update', `${ROOT}/attempt`);
       assert.equal(status, 400);
       assert.match(JSON.stringify(body), /generate-root -dr-token/);
-      const { started } = (await node.ask('read', `${ROOT}/attempt`)).body as { started: boolean };
+      const { started } = (await node.ask('read', `${ROOT}/attempt`)).body;
       assert.equal(started, false);
     }
   });
 
   test('generates the operation token and shares its slot with generate-root', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const root = await start(node, ROOT);
     node.become('dr-secondary');
     refused(
@@ -179,12 +176,12 @@ describe('generate-operation-token', () => {
       400,
       'incorrect strategy supplied; a generate root operation of another type is already in progress',
     );
-    let last: Body = {};
+    let last: AnyJson;
     for (const key of keys.slice(1)) {
-      last = (await node.ask('update', `${OPERATION_TOKEN}/update`, { body: { key, nonce } })).body as Body;
+      last = (await node.ask('update', `${OPERATION_TOKEN}/update`, { body: { key, nonce } })).body;
     }
-    assert.deepEqual([last['complete'], last['encoded_root_token']], [true, '']);
-    assert.deepEqual([await token(node, last['encoded_token'], otp)], node.operationTokens);
+    assert.deepEqual([last.complete, last.encoded_root_token], [true, '']);
+    assert.deepEqual([await token(node, last.encoded_token, otp)], node.operationTokens);
   });
 });
 
@@ -205,8 +202,7 @@ describe('a ceremony that the configuration does not open', () => {
   });
 
   test('on a DR secondary callers need a batch DR operation token, and one opened group opens no other', async () => {
-    const node = await systemNode({ unauthenticatedAccess: ['generate-root'] });
-    const { rootToken } = await node.open();
+    const { node, rootToken } = await openNode({ unauthenticatedAccess: ['generate-root'] });
     node.become('dr-secondary');
     const path = `${OPERATION_TOKEN}/attempt`;
     refused(await node.ask('read', path), 403, PERMISSION_DENIED);

@@ -1,48 +1,39 @@
 /** Leases, and the counting of uses, through the whole pipeline over a real ledger. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenRoutes } from '../../../backends/auth/token/routes.ts';
+import type { OperationName } from '@holdfast/api';
 import { BACKENDS } from '../../../backends/backends.ts';
 import { accountServer, accountsBackend } from '../../../backends/engines/testing/accounts.ts';
 import { putSecretLease } from '../../../model/leases/lease.ts';
 import { storedLease } from '../../../model/leases/lookup.ts';
 import { registerLease } from '../../../model/leases/register.ts';
 import { expireDue } from '../../../model/leases/testing/expire.ts';
+import { SECRET } from '../../../model/leases/testing/world.ts';
+import type { AnyJson } from '../../../model/logical/testing/request.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
 import { lookupToken } from '../../../model/tokens/lookup.ts';
 import { tokenDeps } from '../../kernel/core.ts';
-import { systemNode } from '../testing/system-node.ts';
-
-type Body = Record<string, unknown> & { readonly data: Record<string, unknown> | null };
+import { flatClientOf, openNode } from '../testing/system-node.ts';
 
 async function leaseNode() {
-  const node = await systemNode({}, [...tokenRoutes, ...accountsBackend.routes], {
-    backends: [...BACKENDS, accountsBackend],
-    outside: accountServer(),
-  });
-  const { rootToken } = await node.open();
-  const ask = async (
-    operation: Parameters<typeof node.ask>[0],
-    path: string,
-    body = {},
-    token = rootToken,
-  ) => {
-    const answer = await node.ask(operation, path, { token, body });
-    return { status: answer.status, ...(answer.body === '' ? { data: null } : (answer.body as Body)) };
-  };
-  const create = async (body: object): Promise<{ token: string; accessor: string; lease: string }> => {
-    const made = await ask('update', 'auth/token/create', body);
-    const auth = 'auth' in made ? (made.auth as Record<string, string>) : assert.fail(JSON.stringify(made));
-    const listed = await ask('list', 'sys/leases/lookup/auth/token/create/');
-    const keys = listed.data?.['keys'] as string[];
+  const backends = [...BACKENDS, accountsBackend];
+  const { node, rootToken } = await openNode({}, [], { backends, outside: accountServer() });
+  const client = flatClientOf<AnyJson>(node, rootToken);
+  const ask = (operation: OperationName, path: string, body = {}, token = rootToken) =>
+    client(operation, path, { token, body });
+  async function query(path: string, query: Record<string, string>) {
+    const { status, data } = await client('read', path, { query });
+    return { status, data };
+  }
+  const create = async (body: object): Promise<{ token: string; lease: string }> => {
+    const { auth } = await ask('update', 'auth/token/create', body);
+    const { keys } = (await ask('list', 'sys/leases/lookup/auth/token/create/')).data;
     for (const key of keys) {
-      const { data } = await ask('update', 'auth/token/lookup', { token: auth['client_token'] });
+      const { data } = await ask('update', 'auth/token/lookup', { token: auth.client_token });
       const lease = `auth/token/create/${key}`;
       const shown = await ask('update', 'sys/leases/lookup', { lease_id: lease });
-      if (shown.data?.['expire_time'] === data?.['expire_time']) {
-        return { token: auth['client_token'] ?? '', accessor: auth['accessor'] ?? '', lease };
-      }
+      if (shown.data?.expire_time === data?.expire_time) return { token: auth.client_token, lease };
     }
     return assert.fail('no lease');
   };
@@ -54,25 +45,20 @@ async function leaseNode() {
       const token = await lookupToken(tx, tokenDeps(node.core), rootToken);
       const found = await findMount(tx, 'database/');
       const lease = await registerLease(tx, tokenDeps(node.core), {
-        path: 'database/creds/app',
-        mountPath: 'database/',
+        ...SECRET,
         mountType: 'accounts',
         storage: found ? mountPrefix(found.mount) : 'shared/logical/gone/',
         token: token ?? assert.fail('no root token'),
-        ttlMs: 3_600_000,
-        maxTtlMs: 0,
-        renewable: true,
-        internal: {},
       });
       return lease.id;
     });
-  return { ...node, raw: node.ask, ask, create, alive, rootToken, secret };
+  return { ...node, ask, query, create, alive, rootToken, secret };
 }
 
 test('twenty-five requests at once with a token of ten uses: exactly ten are let in', async () => {
   const { ask, rootToken } = await leaseNode();
   const made = await ask('update', 'auth/token/create', { policies: ['default'], num_uses: 10 }, rootToken);
-  const token = (('auth' in made ? made.auth : {}) as Record<string, string>)['client_token'];
+  const token = made.auth.client_token;
   const answers = await Promise.all(
     Array.from({ length: 25 }, () => ask('read', 'auth/token/lookup-self', {}, token)),
   );
@@ -98,7 +84,7 @@ test('the lease of a token is listed, shown and not renewed here', async () => {
   assert.deepEqual((await ask('list', 'sys/leases/lookup')).data, { keys: ['auth/'] });
   const renewed = await ask('update', 'sys/leases/renew', { lease_id: lease });
   assert.deepEqual(
-    [renewed.status, 'errors' in renewed && renewed.errors],
+    [renewed.status, renewed.errors],
     [400, ['tokens cannot be renewed through this endpoint']],
   );
 });
@@ -121,7 +107,7 @@ test('status and error text for missing or unknown leases', async () => {
   for (const [path, body, status, text] of rows) {
     const answer = await ask('update', path, body);
     assert.equal(answer.status, status, `${path} ${JSON.stringify(answer)}`);
-    if (text !== undefined) assert.deepEqual('errors' in answer && answer.errors, [text], path);
+    if (text !== undefined) assert.deepEqual(answer.errors, [text], path);
   }
   assert.equal((await ask('list', 'sys/leases/lookup/none')).status, 404);
 });
@@ -155,18 +141,12 @@ test('a secret lease is renewed with the envelope fields of Vault, and revoked',
   for (const path of ['sys/leases/renew', 'sys/renew']) {
     const answer = await ask('update', path, { lease_id: id, increment: '30m' });
     assert.deepEqual(
-      [
-        answer.status,
-        'lease_id' in answer && answer.lease_id,
-        'lease_duration' in answer && answer.lease_duration,
-        'renewable' in answer && answer.renewable,
-        answer.data,
-      ],
+      [answer.status, answer.lease_id, answer.lease_duration, answer.renewable, answer.data],
       [200, id, 1800, true, null],
     );
   }
   const looked = await ask('update', 'sys/leases/lookup', { lease_id: id });
-  assert.equal(looked.data?.['last_renewal'], '2024-01-01T00:00:00Z');
+  assert.equal(looked.data?.last_renewal, '2024-01-01T00:00:00Z');
   assert.equal((await ask('update', `sys/leases/renew/${id}`)).status, 200);
   await ask('update', 'sys/leases/revoke', { lease_id: id, sync: true });
   assert.equal((await ask('update', 'sys/leases/lookup', { lease_id: id })).status, 400);
@@ -192,8 +172,7 @@ test('irrevocable leases: none, and only that type', async () => {
   const node = await leaseNode();
   const count = await node.ask('read', 'sys/leases/count');
   assert.equal(count.status, 404);
-  const query = (path: string, query: Record<string, string>) =>
-    systemAsk(node, path, query).then(({ status, body }) => ({ status, data: (body as Body).data }));
+  const { query } = node;
   assert.deepEqual(await query('sys/leases/count', { type: 'irrevocable' }), {
     status: 200,
     data: { lease_count: 0, counts: {} },
@@ -210,7 +189,7 @@ test('a secret is renewed within the limits of its mount, and ends with it', asy
   await ask('update', 'sys/mounts/database', { type: 'accounts', config: { max_lease_ttl: '2h' } });
   const id = await secret();
   const renewed = await ask('update', 'sys/leases/renew', { lease_id: id, increment: '10h' });
-  assert.equal('lease_duration' in renewed && renewed.lease_duration, 7200);
+  assert.equal(renewed.lease_duration, 7200);
   assert.equal((await ask('delete', 'sys/mounts/database')).status, 204);
   await expireDue(core.store, tokenDeps(core));
   assert.equal((await ask('update', 'sys/leases/lookup', { lease_id: id })).status, 400);
@@ -229,11 +208,10 @@ test('irrevocable leases are shown with their mounts and errors, and counted by 
       putSecretLease(tx, { ...lease, storage, irrevocable: true, revokeError: `away ${i}` }, lease);
     }
   });
-  const query = (path: string, query: Record<string, string>) =>
-    systemAsk(node, path, query).then(({ status, body }) => ({ status, data: (body as Body).data }));
+  const { query } = node;
   const rows = ids.map((lease_id, i) => ({
     lease_id,
-    mount_id: i === 2 ? '' : mount?.['accessor'],
+    mount_id: i === 2 ? '' : mount?.accessor,
     error: `away ${i}`,
   }));
   for (const [limit, count] of [
@@ -254,10 +232,10 @@ test('irrevocable leases are shown with their mounts and errors, and counted by 
   }
   assert.deepEqual((await query('sys/leases/count', { type: 'irrevocable' })).data, {
     lease_count: 3,
-    counts: { [String(mount?.['accessor'])]: 2, '': 1 },
+    counts: { [String(mount?.accessor)]: 2, '': 1 },
   });
   const shown = await node.ask('update', 'sys/leases/lookup', { lease_id: ids[0] });
-  assert.deepEqual([shown.data?.['revoke_error'], shown.data?.['renewable']], ['away 0', false]);
+  assert.deepEqual([shown.data?.revoke_error, shown.data?.renewable], ['away 0', false]);
 });
 
 test('tidy starts, and the expiry job ends it', async () => {
@@ -267,7 +245,3 @@ test('tidy starts, and the expiry job ends it', async () => {
   while ((await expireDue(core.store, tokenDeps(core))) > 0);
   assert.equal((await ask('update', 'sys/leases/tidy')).status, 202);
 });
-
-function systemAsk(node: Awaited<ReturnType<typeof leaseNode>>, path: string, query: Record<string, string>) {
-  return node.raw('read', path, { token: node.rootToken, query });
-}

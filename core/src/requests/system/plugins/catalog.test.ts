@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mountableTypes } from '@holdfast/api/backend-types';
-import { mountedFixture } from '../../kernel/testing/mounted.ts';
+import { mountedFixture, refused } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
 test('the catalog lists what can be mounted, by kind and in detail', async () => {
@@ -27,7 +27,7 @@ test('the catalog can be queried by kind and by backend', async () => {
     keys: mountableTypes('secret'),
   });
   const { data } = await ask('read', 'sys/plugins/catalog/auth/userpass');
-  assert.equal((data as { name: string }).name, 'userpass');
+  assert.equal(data.name, 'userpass');
   assert.deepEqual(await ask('read', 'sys/plugins/catalog/secret/none'), { status: 404, errors: [] });
   assert.deepEqual(await ask('list', 'sys/plugins/catalog/storage'), {
     status: 400,
@@ -59,6 +59,6 @@ test('a reload of mounts completes at once, and names the paths that are not mou
     [{ plugin: 'kv', scope: 'x' }, "reload scope must be omitted or 'global'"],
     [{ mounts: 'none' }, 'cannot fetch mount entry on "none/"'],
   ] as const) {
-    assert.deepEqual(await reload(body), { status: 400, errors: [error] });
+    refused(await reload(body), 400, error);
   }
 });

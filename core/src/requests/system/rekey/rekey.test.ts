@@ -2,32 +2,31 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { decrypt, generateKey, readMessage } from 'openpgp';
 import { fromBase64, toBase64, toHex } from '../../../base/bytes.ts';
-import { refused, systemNode } from '../testing/system-node.ts';
+import { openNode, refused, type SystemNode, systemNode } from '../testing/system-node.ts';
 
 type Body = Record<string, unknown>;
-type Node = Awaited<ReturnType<typeof systemNode>>;
 
-const update = (node: Node, key: string | undefined, nonce: unknown) =>
+const update = (node: SystemNode, key: string | undefined, nonce: unknown) =>
   node.ask('update', 'sys/rekey/update', { body: { key, nonce } });
-const verify = (node: Node, key: string | undefined, nonce: unknown) =>
+const verify = (node: SystemNode, key: string | undefined, nonce: unknown) =>
   node.ask('update', 'sys/rekey/verify', { body: { key, nonce } });
 
-async function start(node: Node, body: Body): Promise<Body> {
+async function start(node: SystemNode, body: Body) {
   const answer = await node.ask('update', 'sys/rekey/init', { body });
   assert.equal(answer.status, 200, JSON.stringify(answer.body));
-  return answer.body as Body;
+  return answer.body;
 }
 
 /** Submits the current shares, and returns the response with the new ones. */
-async function rekey(node: Node, keys: readonly string[], body: Body) {
+async function rekey(node: SystemNode, keys: readonly string[], body: Body) {
   const { nonce } = await start(node, body);
   await update(node, keys[0], nonce);
   const { body: last } = await update(node, keys[2], nonce);
-  return last as Body & { keys: string[]; keys_base64: string[]; verification_nonce?: string };
+  return last;
 }
 
 /** Seals the node and returns whether these shares unseal it. */
-async function opens(node: Node, rootToken: string, keys: readonly string[]): Promise<boolean> {
+async function opens(node: SystemNode, rootToken: string, keys: readonly string[]): Promise<boolean> {
   await node.ask('update', 'sys/seal', { token: rootToken });
   for (const key of keys) await node.ask('update', 'sys/unseal', { body: { key } });
   return !node.barrier.sealed();
@@ -35,8 +34,7 @@ async function opens(node: Node, rootToken: string, keys: readonly string[]): Pr
 
 describe('a rekey', () => {
   test('replaces the shares: the new ones open the node and the old ones do not', async () => {
-    const node = await systemNode();
-    const { keys, rootToken } = await node.open();
+    const { node, keys, rootToken } = await openNode();
     const last = await rekey(node, keys, { secret_shares: 5, secret_threshold: 3 });
     assert.deepEqual(Object.keys(last), [
       'nonce',
@@ -47,22 +45,21 @@ describe('a rekey', () => {
       'backup',
       'verification_required',
     ]);
-    assert.deepEqual([last['complete'], last['pgp_fingerprints'], last.keys.length], [true, null, 5]);
+    assert.deepEqual([last.complete, last.pgp_fingerprints, last.keys.length], [true, null, 5]);
     assert.deepEqual(
-      last.keys_base64.map((key) => toHex(fromBase64(key) ?? new Uint8Array())),
+      last.keys_base64.map((key: string) => toHex(fromBase64(key) ?? new Uint8Array())),
       last.keys,
     );
     assert.equal(await opens(node, rootToken, keys), false);
     await node.ask('update', 'sys/unseal', { body: { reset: true } });
     assert.equal(await opens(node, rootToken, last.keys.slice(2)), true);
-    const status = (await node.ask('read', 'sys/seal-status')).body as Body;
-    assert.deepEqual([status['n'], status['t']], [5, 3]);
+    const status = (await node.ask('read', 'sys/seal-status')).body;
+    assert.deepEqual([status.n, status.t], [5, 3]);
     assert.equal((await node.ask('read', 'sys/host-info', { token: rootToken })).status, 200, 'data stays');
   });
 
   test('shows its state before, during and after', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const status = async () => (await node.ask('read', 'sys/rekey/init')).body;
     const idle = {
       nonce: '',
@@ -77,15 +74,14 @@ describe('a rekey', () => {
     };
     assert.deepEqual(await status(), idle);
     const started = await start(node, { secret_shares: 3, secret_threshold: 2 });
-    assert.deepEqual(started, { ...idle, nonce: started['nonce'], started: true, t: 2, n: 3 });
-    assert.deepEqual((await update(node, keys[0], started['nonce'])).body, { ...started, progress: 1 });
-    await update(node, keys[1], started['nonce']);
+    assert.deepEqual(started, { ...idle, nonce: started.nonce, started: true, t: 2, n: 3 });
+    assert.deepEqual((await update(node, keys[0], started.nonce)).body, { ...started, progress: 1 });
+    await update(node, keys[1], started.nonce);
     assert.deepEqual(await status(), idle);
   });
 
   test('may be cancelled, and the present shares stay', async () => {
-    const node = await systemNode();
-    const { keys, rootToken } = await node.open();
+    const { node, keys, rootToken } = await openNode();
     const { nonce } = await start(node, { secret_shares: 1, secret_threshold: 1 });
     await update(node, keys[0], nonce);
     assert.equal((await node.ask('delete', 'sys/rekey/init')).status, 204);
@@ -94,8 +90,7 @@ describe('a rekey', () => {
   });
 
   test('replaces the old shares with the new ones in one WAL entry', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const { nonce } = await start(node, { secret_shares: 2, secret_threshold: 2 });
     await update(node, keys[0], nonce);
     const before = node.barrier.ledger.head().index;
@@ -105,15 +100,14 @@ describe('a rekey', () => {
   });
 
   test('shares submitted for a cancelled rekey do not count for the next', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const first = await start(node, { secret_shares: 1, secret_threshold: 1 });
-    await update(node, keys[0], first['nonce']);
+    await update(node, keys[0], first.nonce);
     await node.ask('delete', 'sys/rekey/init');
     const second = await start(node, { secret_shares: 1, secret_threshold: 1 });
-    assert.equal(second['progress'], 0);
-    const { body } = await update(node, keys[1], second['nonce']);
-    assert.equal((body as Body)['progress'], 1, 'one more is needed');
+    assert.equal(second.progress, 0);
+    const { body } = await update(node, keys[1], second.nonce);
+    assert.equal(body.progress, 1, 'one more is needed');
   });
 
   test('refuses what Vault refuses, with its texts', async () => {
@@ -156,12 +150,11 @@ describe('a rekey', () => {
       400,
       'failed to read root key: at least one of the keys is wrong; the valid ones are kept',
     );
-    assert.equal(((await update(node, keys[1], nonce)).body as Body)['complete'], true);
+    assert.equal((await update(node, keys[1], nonce)).body.complete, true);
   });
 
   test('is closed on a DR secondary, and to callers without a token in the stricter mode', async () => {
-    const node = await systemNode({ unauthenticatedAccess: [] });
-    const { rootToken } = await node.open();
+    const { node, rootToken } = await openNode({ unauthenticatedAccess: [] });
     for (const [operation, path] of [
       ['read', 'init'],
       ['update', 'init'],
@@ -185,36 +178,32 @@ describe('a rekey', () => {
 });
 
 test('OpenBao rotates the shares at sys/rotate/root, with a token and in the usual envelope', async () => {
-  const node = await systemNode();
-  const { keys, rootToken } = await node.open();
+  const { node, keys, rootToken } = await openNode();
   const call = async (operation: 'read' | 'update' | 'delete', path: string, body: Body = {}) =>
     node.ask(operation, `sys/rotate/root/${path}`, { body, token: rootToken });
   const numbers = { secret_shares: 1, secret_threshold: 1 };
   refused(await node.ask('update', 'sys/rotate/root/init', { body: numbers }), 403, 'permission denied');
-  const { data } = (await call('update', 'init', numbers)).body as { data: Body };
-  assert.deepEqual([data['started'], data['n'], data['t'], data['required']], [true, 1, 1, 2]);
-  await call('update', 'update', { key: keys[0], nonce: data['nonce'] });
-  const last = (await call('update', 'update', { key: keys[1], nonce: data['nonce'] })).body as {
-    data: Body;
-  };
-  assert.equal(last.data['complete'], true);
+  const { data } = (await call('update', 'init', numbers)).body;
+  assert.deepEqual([data.started, data.n, data.t, data.required], [true, 1, 1, 2]);
+  await call('update', 'update', { key: keys[0], nonce: data.nonce });
+  const last = (await call('update', 'update', { key: keys[1], nonce: data.nonce })).body;
+  assert.equal(last.data.complete, true);
   assert.equal((await call('delete', 'init')).status, 204);
-  assert.equal(await opens(node, rootToken, last.data['keys'] as string[]), true);
+  assert.equal(await opens(node, rootToken, last.data.keys), true);
 });
 
 describe('a rekey with verification', () => {
   const numbers = { secret_shares: 3, secret_threshold: 2, require_verification: true };
 
   test('activates the new shares once a threshold of them is verified', async () => {
-    const node = await systemNode();
-    const { keys, rootToken } = await node.open();
+    const { node, keys, rootToken } = await openNode();
     const last = await rekey(node, keys, numbers);
     const nonce = last.verification_nonce;
-    assert.equal(last['verification_required'], true);
+    assert.equal(last.verification_required, true);
     const waiting = { nonce, started: true, t: 2, n: 3, progress: 0 };
     assert.deepEqual((await node.ask('read', 'sys/rekey/verify')).body, waiting);
     refused(
-      await update(node, keys[0], last['nonce']),
+      await update(node, keys[0], last.nonce),
       400,
       `rekey operation already finished; verification must be performed; nonce for the verification operation is "${nonce}"`,
     );
@@ -231,8 +220,7 @@ describe('a rekey with verification', () => {
   });
 
   test('until then keeps the present shares, also when it is cancelled', async () => {
-    const node = await systemNode();
-    const { keys, rootToken } = await node.open();
+    const { node, keys, rootToken } = await openNode();
     const last = await rekey(node, keys, numbers);
     await verify(node, last.keys[0], last.verification_nonce);
     await node.ask('delete', 'sys/rekey/init');
@@ -242,18 +230,16 @@ describe('a rekey with verification', () => {
   });
 
   test('shares verified for a cancelled rekey do not count for the next', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const first = await rekey(node, keys, numbers);
     await verify(node, first.keys[0], first.verification_nonce);
     await node.ask('delete', 'sys/rekey/init');
     await rekey(node, keys, numbers);
-    assert.equal(((await node.ask('read', 'sys/rekey/verify')).body as Body)['progress'], 0);
+    assert.equal((await node.ask('read', 'sys/rekey/verify')).body.progress, 0);
   });
 
   test('wrong shares and a restart give the verification another nonce', async () => {
-    const node = await systemNode();
-    const { keys } = await node.open();
+    const { node, keys } = await openNode();
     const { nonce: ofRekey } = await start(node, numbers);
     refused(await verify(node, keys[0], ofRekey), 400, 'no rekey verification in progress');
     await node.ask('delete', 'sys/rekey/init');
@@ -265,23 +251,22 @@ describe('a rekey with verification', () => {
       400,
       'rekey verification failed; incorrect key shares supplied',
     );
-    const second = ((await node.ask('read', 'sys/rekey/verify')).body as Body)['nonce'];
+    const second = (await node.ask('read', 'sys/rekey/verify')).body.nonce;
     refused(
       await verify(node, last.keys[0], first),
       400,
       `incorrect nonce supplied; nonce for this verify operation is "${second}"`,
     );
     await verify(node, last.keys[0], second);
-    const third = (await node.ask('delete', 'sys/rekey/verify')).body as Body;
-    assert.notEqual(third['nonce'], second);
-    assert.equal(third['progress'], 0);
+    const third = (await node.ask('delete', 'sys/rekey/verify')).body;
+    assert.notEqual(third.nonce, second);
+    assert.equal(third.progress, 0);
   });
 });
 
 describe('the backup of a rekey', () => {
   test('keeps the encrypted shares by fingerprint until it is deleted', async () => {
-    const node = await systemNode();
-    const { keys, rootToken: token } = await node.open();
+    const { node, keys, rootToken: token } = await openNode();
     refused(await node.ask('read', 'sys/rekey/backup', { token }), 400, 'no backed-up keys found');
     const pair = await generateKey({ userIDs: [{ name: 'holder' }], format: 'object' });
     const publicKey = toBase64(pair.publicKey.write());
@@ -292,10 +277,10 @@ describe('the backup of a rekey', () => {
       pgp_keys: [publicKey, publicKey],
       backup: true,
     });
-    assert.deepEqual([last['backup'], last['pgp_fingerprints']], [true, [fingerprint, fingerprint]]);
+    assert.deepEqual([last.backup, last.pgp_fingerprints], [true, [fingerprint, fingerprint]]);
     const { body } = await node.ask('read', 'sys/rekey/backup', { token });
-    assert.deepEqual((body as { data: Body }).data, {
-      nonce: last['nonce'],
+    assert.deepEqual(body.data, {
+      nonce: last.nonce,
       keys: { [fingerprint]: last.keys },
       keys_base64: { [fingerprint]: last.keys_base64 },
     });
@@ -305,8 +290,7 @@ describe('the backup of a rekey', () => {
   });
 
   test('keeps the messages that the holders got also when the rekey waited for its verification', async () => {
-    const node = await systemNode();
-    const { keys, rootToken: token } = await node.open();
+    const { node, keys, rootToken: token } = await openNode();
     const pair = await generateKey({ userIDs: [{ name: 'holder' }], format: 'object' });
     const last = await rekey(node, keys, {
       secret_shares: 1,
@@ -320,9 +304,9 @@ describe('the backup of a rekey', () => {
     });
     const { data } = await decrypt({ message, decryptionKeys: pair.privateKey });
     const verified = await verify(node, String(data), last.verification_nonce);
-    assert.equal((verified.body as Body)['complete'], true);
+    assert.equal(verified.body.complete, true);
     const { body } = await node.ask('read', 'sys/rekey/backup', { token });
-    assert.deepEqual((body as { data: { keys: Body } }).data.keys, {
+    assert.deepEqual(body.data.keys, {
       [pair.publicKey.getFingerprint()]: last.keys,
     });
   });

@@ -21,7 +21,8 @@ import { SingleNode } from '../../../model/ha/single-node.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { pathHelp } from '../../../model/logical/path-help.ts';
-import type { Feed, Json, Request } from '../../../model/logical/request.ts';
+import type { Feed, Request } from '../../../model/logical/request.ts';
+import { type AnyJson, testRequest } from '../../../model/logical/testing/request.ts';
 import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
 import { createDefaultPolicies, putPolicy } from '../../../model/policy/policies.ts';
 import { createRootToken, createToken } from '../../../model/tokens/create.ts';
@@ -46,24 +47,15 @@ import { testMounts } from '../../kernel/testing/mounts.ts';
 import { systemRoutes } from '../routes.ts';
 import { declaredKeysOnly } from './declared-keys.ts';
 
-export type RequestOptions = {
-  readonly id?: string;
-  readonly body?: Json;
+export type RequestOptions = Partial<Omit<Request, 'operation' | 'path' | 'query' | 'listener'>> & {
   readonly query?: Readonly<Record<string, string>>;
-  readonly token?: string;
-  readonly headers?: Readonly<Record<string, string>>;
   readonly unauthenticatedMetrics?: boolean;
   readonly redacted?: readonly string[];
-  readonly remoteAddress?: string;
-  readonly clientCertificates?: readonly Uint8Array[];
-  readonly appendedCertificates?: readonly number[];
-  readonly wrapTtlMs?: number;
-  readonly wrapFormat?: 'token' | 'jwt';
 };
 
 export type TestResponse = {
   readonly status: number;
-  readonly body: unknown;
+  readonly body: AnyJson;
   readonly contentType: string;
   readonly feed?: Feed;
 };
@@ -95,7 +87,10 @@ const CONFIG: CoreConfig = {
 
 export type SystemNodeOptions = { readonly backends?: readonly Backend[]; readonly outside?: Outside };
 
-/** Creates an uninitialized node. `ask` sends a request the way the edge does. `mounted` are routes besides those of sys. */
+/**
+ * Creates an uninitialized node. `ask` sends a request the way the edge does. It has the routes of sys and of its backends,
+ * and `mounted`, which replace any with the same path.
+ */
 export async function systemNode(
   config: Partial<CoreConfig> = {},
   mounted: readonly Route[] = [],
@@ -240,12 +235,15 @@ export async function systemNode(
       stepDowns += 1;
     },
   };
+  const all = [...systemRoutes, ...backends.flatMap((backend) => backend.routes), ...mounted];
+  const routes = [
+    ...new Map(all.map((one) => [`${one.endpoint.backend} ${one.endpoint.path}`, one])).values(),
+  ];
   const handle = createPipeline({
     core,
     gate,
-    router: createRouter([...systemRoutes, ...mounted]),
-    help: (route, mount, path) =>
-      pathHelp([...systemRoutes, ...mounted], route, mount, path, CONFIG.apiLevel),
+    router: createRouter(routes),
+    help: (route, mount, path) => pathHelp(routes, route, mount, path, CONFIG.apiLevel),
   });
 
   async function ask(
@@ -253,27 +251,16 @@ export async function systemNode(
     path: string,
     asked: RequestOptions = {},
   ): Promise<TestResponse> {
-    const request: Request = {
-      id: asked.id ?? 'request-1',
+    const { query = {}, unauthenticatedMetrics = false, redacted = [], ...given } = asked;
+    const request = testRequest({
       operation,
       method: METHODS[operation],
       path,
-      body: asked.body ?? {},
-      query: Object.fromEntries(Object.entries(asked.query ?? {}).map(([name, value]) => [name, [value]])),
-      token: asked.token,
-      wrapTtlMs: asked.wrapTtlMs,
-      wrapFormat: asked.wrapFormat ?? 'token',
-      remoteAddress: asked.remoteAddress ?? '192.0.2.1',
-      remotePort: 50_000,
-      appendedCertificates: asked.appendedCertificates,
-      ...(asked.clientCertificates !== undefined && { clientCertificates: asked.clientCertificates }),
-      headers: asked.headers ?? {},
-      listener: {
-        statusEndpointsDisabled: false,
-        unauthenticatedMetrics: asked.unauthenticatedMetrics ?? false,
-        redacted: asked.redacted ?? [],
-      },
-    };
+      query: Object.fromEntries(Object.entries(query).map(([name, value]) => [name, [value]])),
+      remoteAddress: '192.0.2.1',
+      listener: { statusEndpointsDisabled: false, unauthenticatedMetrics, redacted },
+      ...given,
+    });
     const answer = await handle(request);
     initialized = await barrier.initialized();
     const contentType = answer.headers['content-type'] ?? '';
@@ -287,7 +274,7 @@ export async function systemNode(
   /** Initialises with 3 shares and threshold 2, and unseals. */
   async function open(): Promise<{ keys: readonly string[]; rootToken: string }> {
     const { body } = await ask('update', 'sys/init', { body: { secret_shares: 3, secret_threshold: 2 } });
-    const { keys, root_token } = body as { keys: readonly string[]; root_token: string };
+    const { keys, root_token } = body;
     for (const key of keys.slice(0, 2)) await ask('update', 'sys/unseal', { body: { key } });
     return { keys, rootToken: root_token };
   }
@@ -320,10 +307,17 @@ export async function systemNode(
   };
 }
 
-type SystemNode = Awaited<ReturnType<typeof systemNode>>;
+export type SystemNode = Awaited<ReturnType<typeof systemNode>>;
 
-/** Returns a function that sends requests, by default with `token`. The test declares the type of the bodies. */
-export function clientOf<Body>(node: SystemNode, token: string) {
+/** An unsealed `systemNode`. `ask` sends the root token, unless it is given another. */
+export async function openNode(...options: Parameters<typeof systemNode>) {
+  const node = await systemNode(...options);
+  const { keys, rootToken } = await node.open();
+  return { node, keys, rootToken, ask: clientOf(node, rootToken) };
+}
+
+/** Returns a function that sends requests, by default with `token`.  */
+export function clientOf<Body = AnyJson>(node: SystemNode, token: string) {
   return async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
     const { status, body } = await node.ask(operation, path, { token, ...asked });
     return { status, body: body as Body };
@@ -331,7 +325,7 @@ export function clientOf<Body>(node: SystemNode, token: string) {
 }
 
 /** Like `clientOf`, with the fields of a JSON body beside the status. */
-export function flatClientOf<Answer>(node: SystemNode, token: string) {
+export function flatClientOf<Answer>(node: SystemNode, token: string | undefined) {
   return async (operation: OperationName, path: string, asked: RequestOptions = {}) => {
     const { status, body } = await node.ask(operation, path, { token, ...asked });
     const fields = body === '' ? {} : typeof body === 'string' ? { body } : (body as object);

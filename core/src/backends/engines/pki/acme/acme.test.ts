@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
+import type { AnyJson } from '../../../../model/logical/testing/request.ts';
 import { acmeWorld, BASE, jws, kindOf } from '../../../../testing/backends/acme.ts';
-import { type AnyJson, HOUR_MS } from '../../../../testing/backends/pki.ts';
+import { HOUR_MS } from '../../../../testing/backends/pki.ts';
 import { tidied } from '../../../../testing/backends/pki-tidied.ts';
 import { isOnLoopback } from './validation.ts';
 

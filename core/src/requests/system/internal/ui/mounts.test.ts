@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mountedFixture } from '../../../kernel/testing/mounted.ts';
+import { mountedFixture, refused } from '../../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../../routes.ts';
 import { callerWith } from '../../testing/caller.ts';
 
@@ -68,10 +68,7 @@ test('an inaccessible mount cannot be distinguished from a missing one', async (
     assert.match(errors?.[0] ?? '', /^preflight capability check returned 403/);
     assert.match(errors?.[1] ?? '', /^no secrets engine is mounted there/, policy);
   }
-  assert.deepEqual(await ask('read', 'sys/internal/ui/mounts/secret'), {
-    status: 403,
-    errors: ['permission denied'],
-  });
+  refused(await ask('read', 'sys/internal/ui/mounts/secret'), 403, 'permission denied');
 });
 
 test('the resultant ACL shows the rules of the caller', async () => {

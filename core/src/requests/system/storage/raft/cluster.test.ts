@@ -2,12 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { candidate, MemoryRaft } from '../../../../cluster/testing/memory-raft.ts';
 import type { Json } from '../../../../model/logical/request.ts';
-import { systemNode } from '../../testing/system-node.ts';
+import { openNode } from '../../testing/system-node.ts';
 
 /** The active node a of three voters. */
 async function threeVoters() {
-  const node = await systemNode({ storageType: 'raft' });
-  const { rootToken: token } = await node.open();
+  const { node, rootToken: token } = await openNode({ storageType: 'raft' });
   const raft = new MemoryRaft(...['a', 'b', 'c'].map((id) => candidate(id)));
   Object.assign(node.core, { raft: raft.of('a') });
   const change = async (path: string, body: Json) => {
@@ -30,7 +29,7 @@ test('the configuration lists every server, with its vote', async () => {
     voter,
     protocol_version: '3',
   });
-  assert.deepEqual((body as Json)['data'], {
+  assert.deepEqual(body.data, {
     config: { servers: [row('a', true, true), row('b', false, true), row('c', false, false)], index: 0 },
   });
 });

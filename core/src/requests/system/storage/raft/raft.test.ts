@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { systemNode, type TestResponse } from '../../testing/system-node.ts';
+import { openNode, refused, type TestResponse } from '../../testing/system-node.ts';
 
 const DR_TOKEN = 'batch-dr-token';
 const AUTOPILOT = 'sys/storage/raft/autopilot/configuration';
@@ -16,20 +16,16 @@ const DEFAULTS = {
 };
 
 /** An unsealed node of storage type raft whose config names it n1. */
-async function raftNode() {
-  const node = await systemNode({ storageType: 'raft', raftNodeId: 'n1' });
-  const { rootToken: token } = await node.open();
-  return { node, token };
-}
+const raftNode = () => openNode({ storageType: 'raft', raftNodeId: 'n1' });
 
-function data(answer: TestResponse): Readonly<Record<string, unknown>> {
+function data(answer: TestResponse) {
   assert.equal(answer.status, 200, JSON.stringify(answer.body));
-  return (answer.body as { data: Readonly<Record<string, unknown>> }).data;
+  return answer.body.data;
 }
 
 function errors(answer: TestResponse, status = 400): readonly string[] {
   assert.equal(answer.status, status, JSON.stringify(answer.body));
-  return (answer.body as { errors: readonly string[] }).errors;
+  return answer.body.errors;
 }
 
 const PEERS = {
@@ -40,33 +36,30 @@ const PEERS = {
 };
 
 test('the configuration names the one node, with a token', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   assert.deepEqual(data(await node.ask('read', 'sys/storage/raft/configuration', { token })), PEERS);
-  assert.deepEqual(errors(await node.ask('read', 'sys/storage/raft/configuration'), 403), [
-    'permission denied',
-  ]);
+  refused(await node.ask('read', 'sys/storage/raft/configuration'), 403, 'permission denied');
 });
 
 test('a node without a node_id has the id of its cluster', async () => {
-  const node = await systemNode({ storageType: 'raft' });
-  const { rootToken: token } = await node.open();
+  const { node, rootToken: token } = await openNode({ storageType: 'raft' });
   const { leader } = data(await node.ask('read', 'sys/storage/raft/autopilot/state', { token }));
   assert.equal(leader, 'c1');
 });
 
 test('a DR secondary shows its node for a DR operation token, to updates and to reads', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   node.become('dr-secondary');
   const path = 'sys/storage/raft/configuration';
   const body = { dr_operation_token: DR_TOKEN };
   assert.deepEqual(data(await node.ask('update', path, { body })), PEERS);
   assert.deepEqual(data(await node.ask('read', path, { token: DR_TOKEN })), PEERS);
-  assert.deepEqual(errors(await node.ask('read', path, { token }), 403), ['permission denied']);
-  assert.deepEqual(errors(await node.ask('update', path, { token }), 403), ['permission denied']);
+  refused(await node.ask('read', path, { token }), 403, 'permission denied');
+  refused(await node.ask('update', path, { token }), 403, 'permission denied');
 });
 
 test('the only node cannot be removed, and removing an unknown one succeeds', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   const remove = (body: Readonly<Record<string, string>>) =>
     node.ask('update', 'sys/storage/raft/remove-peer', { token, body });
   assert.deepEqual(errors(await remove({})), ['no server id provided']);
@@ -77,17 +70,17 @@ test('the only node cannot be removed, and removing an unknown one succeeds', as
 });
 
 test('on a DR secondary remove-peer is authorised before anything else (CVE-2021-3282)', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   node.become('dr-secondary');
   const path = 'sys/storage/raft/remove-peer';
   const body = { server_id: 'n1' };
-  assert.deepEqual(errors(await node.ask('update', path, { token, body }), 403), ['permission denied']);
+  refused(await node.ask('update', path, { token, body }), 403, 'permission denied');
   const right = { ...body, dr_operation_token: DR_TOKEN };
   assert.match(String(errors(await node.ask('update', path, { body: right }))), /only one of this cluster/);
 });
 
 test('autopilot sees one healthy voter', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   const state = data(await node.ask('read', 'sys/storage/raft/autopilot/state', { token }));
   assert.deepEqual(
     { ...state, servers: undefined },
@@ -100,9 +93,9 @@ test('autopilot sees one healthy voter', async () => {
       servers: undefined,
     },
   );
-  const { n1, ...others } = state['servers'] as Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  const { n1, ...others } = state.servers;
   assert.deepEqual(others, {});
-  assert.equal(n1?.['last_index'], node.barrier.ledger.head().index);
+  assert.equal(n1?.last_index, node.barrier.ledger.head().index);
   assert.deepEqual(
     { ...n1, last_index: 0, last_term: 0 },
     {
@@ -123,11 +116,11 @@ test('autopilot sees one healthy voter', async () => {
   node.become('dr-secondary');
   const body = { dr_operation_token: DR_TOKEN };
   const there = data(await node.ask('update', 'sys/storage/raft/autopilot/state', { body }));
-  assert.equal(there['leader'], 'n1');
+  assert.equal(there.leader, 'n1');
 });
 
 test('settings of autopilot start at the defaults of Vault and keep what is set', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   assert.deepEqual(data(await node.ask('read', AUTOPILOT, { token })), DEFAULTS);
   const body = { max_trailing_logs: 500, last_contact_threshold: '5s', min_quorum: 0 };
   assert.equal((await node.ask('update', AUTOPILOT, { token, body })).status, 204);
@@ -142,7 +135,7 @@ test('settings of autopilot start at the defaults of Vault and keep what is set'
 });
 
 test('settings that would remove nodes too soon are refused, and nothing changes', async () => {
-  const { node, token } = await raftNode();
+  const { node, rootToken: token } = await raftNode();
   const update = async (body: Readonly<Record<string, unknown>>) =>
     errors(await node.ask('update', AUTOPILOT, { token, body }));
   assert.deepEqual(await update({ cleanup_dead_servers: true }), [
@@ -158,12 +151,11 @@ test('settings that would remove nodes too soon are refused, and nothing changes
 
 test('a snapshot is a file, with any storage, and a restore requires one', async () => {
   for (const storageType of ['raft', 'file']) {
-    const node = await systemNode({ storageType });
-    const { rootToken: token } = await node.open();
+    const { node, rootToken: token } = await openNode({ storageType });
     const path = 'sys/storage/raft/snapshot';
     const { status, contentType } = await node.ask('read', path, { token });
     assert.deepEqual([status, contentType], [200, 'application/gzip']);
-    assert.deepEqual(errors(await node.ask('read', path), 403), ['permission denied']);
+    refused(await node.ask('read', path), 403, 'permission denied');
     for (const to of [path, `${path}-force`]) {
       assert.match(String(errors(await node.ask('update', to, { token }))), /must be a snapshot/);
     }
@@ -171,8 +163,7 @@ test('a snapshot is a file, with any storage, and a restore requires one', async
 });
 
 test('with another storage every endpoint about nodes says that raft is not in use', async () => {
-  const node = await systemNode({ storageType: 'file' });
-  const { rootToken: token } = await node.open();
+  const { node, rootToken: token } = await openNode({ storageType: 'file' });
   for (const [operation, path, body] of [
     ['read', 'configuration', {}],
     ['update', 'remove-peer', { server_id: 'x' }],
