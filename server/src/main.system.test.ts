@@ -1,25 +1,34 @@
 import assert from 'node:assert/strict';
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { request as requestTls } from 'node:https';
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { testCertificates } from './http/testing/certificates.ts';
 import { exchange } from './http/testing/edge.ts';
 import { ServerProcess, serverHome } from './testing/server-process.ts';
 
 const STARTED = /==> Holdfast server started!/;
+
+/** A dev server on a free port, in a home of its own, once it has started. */
+async function devServer(
+  t: TestContext,
+  flags: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+) {
+  const [home, port] = [serverHome(), await freePort()];
+  const server = new ServerProcess(
+    home.path,
+    ['-dev', ...flags, `-dev-listen-address=127.0.0.1:${port}`],
+    environment,
+  );
+  t.after(() => server[Symbol.asyncDispose]().finally(home[Symbol.dispose]));
+  await server.says(STARTED);
+  return { home, port, server };
+}
 
 async function call(
   port: number,
@@ -30,21 +39,14 @@ async function call(
   const { token, body } = options;
   const answer = await exchange(port, method, `/v1/${path}`, {
     headers: token === undefined ? [] : [`X-Vault-Token: ${token}`],
-    ...(body !== undefined && { body: JSON.stringify(body) }),
+    body: JSON.stringify(body),
   });
   const text = answer?.body ?? '';
   return { status: answer?.status ?? 0, body: text === '' ? {} : JSON.parse(text) };
 }
 
-test('dev mode starts unsealed with its token and secret/, and keeps the token for the command line', async () => {
-  using home = serverHome();
-  const port = await freePort();
-  await using server = new ServerProcess(home.path, [
-    '-dev',
-    '-dev-root-token-id=root',
-    `-dev-listen-address=127.0.0.1:${port}`,
-  ]);
-  await server.says(STARTED);
+test('dev mode starts unsealed with its token and secret/, and keeps the token for the command line', async (t) => {
+  const { home, port, server } = await devServer(t, ['-dev-root-token-id=root']);
   assert.match(server.output, /^==> Holdfast server configuration:$/m);
   assert.match(server.output, /^Unseal Key: [A-Za-z0-9+/]{43}=$/m);
   assert.match(server.output, /^Root Token: root$/m);
@@ -93,24 +95,16 @@ test('dev mode takes the settings of files, too, and their listeners besides its
   }
 });
 
-test('headers that operators set for the web interface are sent with it at once, and gone when deleted', async () => {
-  using home = serverHome();
-  const port = await freePort();
-  await using server = new ServerProcess(home.path, [
-    '-dev',
-    '-dev-root-token-id=root',
-    '-dev-no-store-token',
-    `-dev-listen-address=127.0.0.1:${port}`,
-  ]);
-  await server.says(STARTED);
+test('headers that operators set for the web interface are sent with it at once, and gone when deleted', async (t) => {
+  const { port } = await devServer(t, ['-dev-root-token-id=root', '-dev-no-store-token']);
   const place = 'sys/config/ui/headers/X-Frame-Options';
   const sent = async () => (await exchange(port, 'GET', '/ui/'))?.headers['x-frame-options'];
   assert.equal(await sent(), 'DENY');
   const set = await call(port, 'PUT', place, { token: 'root', body: { values: ['SAMEORIGIN'] } });
   assert.equal(set.status, 204);
-  while ((await sent()) !== 'SAMEORIGIN') await new Promise((resolve) => setTimeout(resolve, 10));
+  await until('the header has changed', async () => (await sent()) === 'SAMEORIGIN');
   assert.equal((await call(port, 'DELETE', place, { token: 'root' })).status, 204);
-  while ((await sent()) !== 'DENY') await new Promise((resolve) => setTimeout(resolve, 10));
+  await until('the header has changed', async () => (await sent()) === 'DENY');
 });
 
 test('dev mode with TLS prints where its CA is, and stores no token when told so', async () => {
@@ -142,17 +136,10 @@ test('dev mode with TLS prints where its CA is, and stores no token when told so
 
 function health(port: number, ca: string): Promise<number | string> {
   return new Promise((resolve) => {
-    const options = {
-      port,
-      host: '127.0.0.1',
-      path: '/v1/sys/health?sealedcode=200&uninitcode=200',
-      ca,
-      agent: false,
-    };
-    requestTls(options, (response) => {
-      response.resume();
-      resolve(response.statusCode ?? 0);
-    })
+    const path = '/v1/sys/health?sealedcode=200&uninitcode=200';
+    requestTls({ port, host: '127.0.0.1', path, ca, agent: false }, (response) =>
+      resolve(response.resume().statusCode ?? 0),
+    )
       .once('error', (error) => resolve(error.message))
       .end();
   });
@@ -309,13 +296,7 @@ test('SIGHUP takes the new certificate, log level and groups, and reports what i
   await using server = new ServerProcess(home.path, ['-config', config, `-log-file=${logFile}`]);
   await server.says(STARTED);
   assert.equal(await health(port, files.ca), 200);
-  for (const [from, to] of [
-    [renewed.certFile, files.certFile],
-    [renewed.keyFile, files.keyFile],
-  ] as const) {
-    rmSync(to);
-    copyFileSync(from, to);
-  }
+  files.renewFrom(renewed);
   rmSync(logFile);
   durable(home, port, 'log_level = "error"', listener);
   server.signal('SIGHUP');
@@ -338,17 +319,10 @@ test('SIGHUP takes the new certificate, log level and groups, and reports what i
   assert.equal(await health(port, renewed.ca), 200);
 });
 
-test('a debugger cannot be opened with SIGUSR1, and SIGUSR2 does not end the server', async () => {
-  using home = serverHome();
-  const port = await freePort();
-  await using server = new ServerProcess(
-    home.path,
-    ['-dev', `-dev-listen-address=127.0.0.1:${port}`, '-dev-no-store-token'],
-    {
-      NODE_OPTIONS: '--throw-deprecation',
-    },
-  );
-  await server.says(STARTED);
+test('a debugger cannot be opened with SIGUSR1, and SIGUSR2 does not end the server', async (t) => {
+  const { port, server } = await devServer(t, ['-dev-no-store-token'], {
+    NODE_OPTIONS: '--throw-deprecation',
+  });
   server.signal('SIGUSR1');
   server.signal('SIGUSR2');
   assert.equal((await call(port, 'GET', 'sys/health')).status, 200);
@@ -357,17 +331,12 @@ test('a debugger cannot be opened with SIGUSR1, and SIGUSR2 does not end the ser
   assert.doesNotMatch(environment, /NODE_OPTIONS/);
 });
 
-test('secrets of a request are in no output of the server', async () => {
-  using home = serverHome();
-  const port = await freePort();
-  await using server = new ServerProcess(home.path, [
-    '-dev',
+test('secrets of a request are in no output of the server', async (t) => {
+  const { port, server } = await devServer(t, [
     '-dev-root-token-id=canary-token',
     '-dev-no-store-token',
     '-log-level=trace',
-    `-dev-listen-address=127.0.0.1:${port}`,
   ]);
-  await server.says(STARTED);
   const start = server.output.length;
   await call(port, 'PUT', 'secret/data/canary-path', {
     token: 'canary-token',
@@ -384,34 +353,22 @@ test('secrets of a request are in no output of the server', async () => {
   assert.doesNotMatch(server.output.slice(start), /canary-(?:token|value|wrong)/);
 });
 
-test('the process has the name that it was started under, and shows its flags without the token', async () => {
-  using home = serverHome();
+test('the process has the name that it was started under, and shows its flags without the token', async (t) => {
   for (const name of ['holdfast', 'vault']) {
-    const port = await freePort();
-    const args = ['-dev', '-dev-root-token-id', 'canary-token', `-dev-listen-address=127.0.0.1:${port}`];
-    await using server = new ServerProcess(home.path, [...args, '-dev-no-store-token'], {
-      HOLDFAST_ARGV0: name,
-    });
-    await server.says(STARTED);
+    const flags = ['-dev-root-token-id', 'canary-token', '-dev-no-store-token'];
+    const { port, server } = await devServer(t, flags, { HOLDFAST_ARGV0: name });
     const facts = `/proc/${server.child.pid}`;
     assert.equal(readFileSync(`${facts}/comm`, 'utf8'), `${name}\n`);
     const line = readFileSync(`${facts}/cmdline`, 'latin1').replace(/\0.*/s, '');
     assert.equal(
       line,
-      `${name} server -dev -dev-root-token-id *** -dev-listen-address=127.0.0.1:${port} -dev-no-store-token`,
+      `${name} server -dev -dev-root-token-id *** -dev-no-store-token -dev-listen-address=127.0.0.1:${port}`,
     );
   }
 });
 
-test('the server keeps running when the reader of its output exits', async () => {
-  using home = serverHome();
-  const port = await freePort();
-  await using server = new ServerProcess(home.path, [
-    '-dev',
-    '-dev-root-token-id=root',
-    `-dev-listen-address=127.0.0.1:${port}`,
-  ]);
-  await server.says(STARTED);
+test('the server keeps running when the reader of its output exits', async (t) => {
+  const { port, server } = await devServer(t, ['-dev-root-token-id=root']);
   server.child.stdout?.destroy();
   server.child.stderr?.destroy();
   const logFile = { type: 'file', options: { file_path: 'stdout' } };

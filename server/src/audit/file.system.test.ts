@@ -5,7 +5,6 @@ import {
   chmod,
   link,
   mkdir,
-  mkdtemp,
   readdir,
   readFile,
   rename,
@@ -16,26 +15,25 @@ import {
   unlink,
   writeFile,
 } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { Refusal } from '@holdfast/core/base/refusal';
+import { type TestContext, test } from 'node:test';
+import { isRefusal } from '@holdfast/core/base/testing/refusal';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { auditDevices } from './open-device.ts';
 import { pipeDevice } from './streams.ts';
 
-const refused = (message: RegExp) => (error: unknown) =>
-  error instanceof Refusal && error.status === 400 && message.test(error.message);
+const refused = (message: RegExp) => isRefusal(400, message);
 
-async function folder(t: { after(work: () => Promise<void>): void }): Promise<string> {
-  const path = await mkdtemp(join(tmpdir(), 'audit-'));
-  t.after(() => rm(path, { recursive: true, force: true }));
-  return path;
+/** A folder that lasts until the test ends, and the path of a log in it. */
+function place(t: TestContext) {
+  const dir = scratchFolder(t, 'audit-');
+  return { dir, path: join(dir, 'audit.log') };
 }
 
 const open = auditDevices({ forbidden: [] });
 
 test('lines are appended in order to the existing content, in a file only its owner may read', async (t) => {
-  const path = join(await folder(t), 'logs', 'audit.log');
+  const path = join(place(t).dir, 'logs', 'audit.log');
   const device = await open('file', { file_path: path });
   await Promise.all(Array.from({ length: 100 }, (_, i) => device.write(`line ${i}`)));
   await device.close();
@@ -48,7 +46,7 @@ test('lines are appended in order to the existing content, in a file only its ow
 });
 
 test('mode sets the permissions; 0000 leaves those of the file', async (t) => {
-  const path = join(await folder(t), 'audit.log');
+  const { path } = place(t);
   await (await open('file', { file_path: path, mode: '0640' })).close();
   assert.equal((await stat(path)).mode & 0o777, 0o640);
   await (await open('file', { file_path: path, mode: '0000' })).close();
@@ -56,8 +54,7 @@ test('mode sets the permissions; 0000 leaves those of the file', async (t) => {
 });
 
 test('after a rotation, reopen writes to a new file', async (t) => {
-  const dir = await folder(t);
-  const path = join(dir, 'audit.log');
+  const { dir, path } = place(t);
   const device = await open('file', { file_path: path });
   await device.write('old');
   await rename(path, join(dir, 'audit.log.1'));
@@ -69,8 +66,7 @@ test('after a rotation, reopen writes to a new file', async (t) => {
 });
 
 test('CVE-2025-6000: executable, hard-linked and special files are refused', async (t) => {
-  const dir = await folder(t);
-  const path = join(dir, 'audit.log');
+  const { dir, path } = place(t);
   const attempt = (options: Record<string, string>) => open('file', { file_path: path, ...options });
   await assert.rejects(attempt({ mode: '0700' }), refused(/executable/));
   await assert.rejects(attempt({ mode: '0610' }), refused(/executable/));
@@ -94,8 +90,7 @@ test('CVE-2025-6000: executable, hard-linked and special files are refused', asy
 });
 
 test('a symbolic link is followed to a file or a stream, and a loop is refused', async (t) => {
-  const dir = await folder(t);
-  const path = join(dir, 'audit.log');
+  const { dir, path } = place(t);
   await symlink('other-disk/audit.log', path);
   const device = await open('file', { file_path: path });
   await device.write('through the link');
@@ -111,8 +106,7 @@ test('a symbolic link is followed to a file or a stream, and a loop is refused',
 });
 
 test("another user's link is not followed, even when it replaces the file", async (t) => {
-  const dir = await folder(t);
-  const path = join(dir, 'audit.log');
+  const { dir, path } = place(t);
   const wary = auditDevices({ forbidden: [], linkOwners: [] });
   const device = await wary('file', { file_path: path });
   await unlink(path);
@@ -125,7 +119,7 @@ test("another user's link is not followed, even when it replaces the file", asyn
 });
 
 test("a failed write names the file and the system's error", async (t) => {
-  const path = join(await folder(t), 'audit.log');
+  const { path } = place(t);
   const device = await open('file', { file_path: path });
   await unlink(path);
   await mkdir(path);
@@ -150,7 +144,7 @@ test('standard streams have many names', async () => {
 });
 
 test('a new line starts after one that a full disk or a crash truncated', async (t) => {
-  const path = join(await folder(t), 'audit.log');
+  const { path } = place(t);
   await writeFile(path, 'whole\nhal');
   const device = await open('file', { file_path: path });
   await device.write('next');
@@ -160,7 +154,7 @@ test('a new line starts after one that a full disk or a crash truncated', async 
 });
 
 test('copytruncate and a deleted folder lose no later line', async (t) => {
-  const dir = await folder(t);
+  const { dir } = place(t);
   const path = join(dir, 'logs', 'audit.log');
   const device = await open('file', { file_path: path });
   await device.write('old');
@@ -175,7 +169,7 @@ test('copytruncate and a deleted folder lose no later line', async (t) => {
 });
 
 test('a named pipe takes lines before its reader comes, and refuses them at once while none does', async (t) => {
-  const path = join(await folder(t), 'pipe');
+  const path = join(place(t).dir, 'pipe');
   execFileSync('mkfifo', [path]);
   const device = await pipeDevice(path, 20);
   await device.write('early');
@@ -195,7 +189,7 @@ test('a named pipe takes lines before its reader comes, and refuses them at once
 });
 
 test('the folders of the server are out of bounds, by name and through links', async (t) => {
-  const dir = await folder(t);
+  const { dir } = place(t);
   const data = join(dir, 'data');
   await mkdir(data);
   await symlink(data, join(dir, 'alias'));
@@ -213,7 +207,7 @@ test('the folders of the server are out of bounds, by name and through links', a
 });
 
 test('a write after close fails or lands in a reopened file, never silently nowhere', async (t) => {
-  const path = join(await folder(t), 'audit.log');
+  const { path } = place(t);
   const device = await open('file', { file_path: path });
   await device.close();
   await device.write('late');
@@ -242,7 +236,7 @@ test('a folder that cannot be created is refused, and keeps no thread busy forev
 });
 
 test('a line of megabytes arrives whole, with its surrogate pairs, before the next one', async (t) => {
-  const path = join(await folder(t), 'audit.log');
+  const { path } = place(t);
   const device = await open('file', { file_path: path });
   const line = `x${'😀'.repeat(600_000)}`;
   await Promise.all([device.write(line), device.write('next')]);

@@ -1,52 +1,38 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
-import type { Certificate } from '@holdfast/core/base/crypto';
 import type { TlsMaterial } from '@holdfast/core/replication/link/network';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { clusterMaterial } from '../http/testing/nodes.ts';
 import { systemEnv } from '../testing/system-env.ts';
 import { credentials } from './credentials.ts';
 import { clusterPort, type Service } from './port.ts';
 
-const crypto = nodeCrypto();
-const times = { notBefore: Date.now() - 3_600_000, notAfter: Date.now() + 3_600_000 };
-
-async function material(): Promise<TlsMaterial> {
-  const authority: Certificate = await crypto.createAuthority({ commonName: 'set', ...times });
-  const identity = await crypto.createLeaf(authority, { commonName: 'node', dnsNames: [], ...times });
-  return { identity, authority: authority.certificate };
-}
-
 type Call = { readonly port: number; readonly material: TlsMaterial; readonly session?: Buffer };
 
 /** Returns the service's reply to a caller, or undefined if the caller is rejected. */
-function call(name: string, alpn: string, { port, material: shown, session }: Call) {
-  return new Promise<{ readonly said: string | undefined; readonly session: Buffer | undefined }>(
-    (resolve) => {
-      let kept: Buffer | undefined;
-      const socket = connect({
-        host: '127.0.0.1',
-        port,
-        servername: name,
-        ALPNProtocols: [alpn],
-        checkServerIdentity: () => undefined,
-        // Each service has a CA of its own, and it is the server that has to be strict here.
-        rejectUnauthorized: false,
-        ...credentials(shown),
-        ...(session !== undefined && { session }),
-      });
-      socket.on('session', (ticket) => {
-        kept = ticket;
-      });
-      let said: string | undefined;
-      socket.on('data', (bytes) => {
-        said = String(bytes);
-      });
-      socket.on('error', () => undefined);
-      socket.on('close', () => resolve({ said, session: kept }));
-    },
-  );
+async function call(name: string, alpn: string, { port, material: shown, session }: Call) {
+  let kept: Buffer | undefined;
+  const socket = connect({
+    host: '127.0.0.1',
+    port,
+    servername: name,
+    ALPNProtocols: [alpn],
+    checkServerIdentity: () => undefined,
+    // Each service has a CA of its own, and it is the server that has to be strict here.
+    rejectUnauthorized: false,
+    ...credentials(shown),
+    ...(session !== undefined && { session }),
+  });
+  socket.on('session', (ticket) => {
+    kept = ticket;
+  });
+  let said: string | undefined;
+  socket.on('data', (bytes) => {
+    said = String(bytes);
+  });
+  await new Promise((resolve) => socket.on('error', () => undefined).on('close', resolve));
+  return { said, session: kept };
 }
 
 const service = (name: string, alpn: string, own: TlsMaterial): Service => ({
@@ -59,7 +45,7 @@ const service = (name: string, alpn: string, own: TlsMaterial): Service => ({
 test('each name is a separate service, with its own protocol, certificates and shutdown', async () => {
   const port = await freePort();
   const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
-  const [first, second] = [await material(), await material()];
+  const [first, second] = [await clusterMaterial(), await clusterMaterial()];
   const one = await cluster.serve([service('one.internal', 'one', first)]);
   const two = await cluster.serve([service('two.internal', 'two', second)]);
   const said = async (name: string, alpn: string, shown: TlsMaterial) =>
@@ -81,7 +67,7 @@ test('each name is a separate service, with its own protocol, certificates and s
 test('a session of one service opens no other', async () => {
   const port = await freePort();
   const cluster = clusterPort([{ host: '127.0.0.1', port }], systemEnv().log);
-  const [first, second] = [await material(), await material()];
+  const [first, second] = [await clusterMaterial(), await clusterMaterial()];
   const listener = await cluster.serve([
     service('one.internal', 'one', first),
     service('two.internal', 'two', second),
@@ -97,7 +83,7 @@ test('a session of one service opens no other', async () => {
 test('an address in use is a Fault, and nothing is left open', async () => {
   const port = await freePort();
   const binds = [{ host: '127.0.0.1', port }];
-  const own = await material();
+  const own = await clusterMaterial();
   const taken = await clusterPort(binds, systemEnv().log).serve([service('one.internal', 'one', own)]);
   const late = clusterPort(binds, systemEnv().log);
   await assert.rejects(

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer as httpServer, type RequestListener } from 'node:http';
 import { createServer as httpsServer } from 'node:https';
-import { type AddressInfo, connect, createServer, isIP, type Server } from 'node:net';
+import { connect, createServer, isIP, type Server } from 'node:net';
 import { after, test } from 'node:test';
 import { createServer as tlsServer } from 'node:tls';
 import { ALPN_DR, PROTOCOL_VERSION } from '@holdfast/core/replication/dr/protocol/frames';
@@ -17,6 +17,7 @@ import {
   checkClusterPort,
 } from '@holdfast/core/replication/operations/doctor/cluster-port';
 import type { Findings } from '@holdfast/core/replication/operations/doctor/hops';
+import { listenLocally } from '../../../tools/cluster/ports.ts';
 import { testCertificates } from '../http/testing/certificates.ts';
 import { systemClock } from '../process/system-env.ts';
 import { systemEnv } from '../testing/system-env.ts';
@@ -55,8 +56,7 @@ after(() => {
 
 async function listening(server: Server): Promise<string> {
   servers.push(server.on('connection', (socket) => socket.on('error', () => undefined)));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `127.0.0.1:${await listenLocally(server)}`;
 }
 
 function answering(health: object = {}, status: object = {}): RequestListener {

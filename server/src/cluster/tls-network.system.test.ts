@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { connect as connectTcp } from 'node:net';
-import { test } from 'node:test';
+import { once } from 'node:events';
+import { connect as connectTcp, type Socket } from 'node:net';
+import { type TestContext, test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import type { Certificate } from '@holdfast/core/base/crypto';
 import { HANDSHAKES_MAX, REQUEST_FRAME_BYTES_MAX } from '@holdfast/core/base/limits';
@@ -16,6 +17,7 @@ import {
 import { freePort } from '../../../tools/cluster/ports.ts';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
 import { systemEnv } from '../testing/system-env.ts';
+import { credentials } from './credentials.ts';
 import { clusterPort } from './port.ts';
 import { tlsNetwork } from './tls-network.ts';
 
@@ -30,7 +32,21 @@ const signal = createScope().signal;
 /** Longer than a handshake takes on any machine. */
 const SLOW_MS = 60_000;
 
-async function listening(material: () => TlsMaterial | undefined) {
+function dialAt(port: number, material: TlsMaterial, alpn = ALPN_DR): Promise<Connection> {
+  return tlsNetwork(clusterPort([], log)).connect(
+    `127.0.0.1:${port}`,
+    { material, alpn, timeoutMs: SLOW_MS },
+    signal,
+  );
+}
+
+/** Resolves when the socket has closed, with or without an error. */
+function closed(socket: Socket): Promise<unknown> {
+  return new Promise((resolve) => socket.on('error', () => undefined).once('close', resolve));
+}
+
+/** Listens until the test ends. */
+async function listening(t: TestContext, material: () => TlsMaterial | undefined) {
   const port = await freePort();
   const network = tlsNetwork(clusterPort([{ host: '127.0.0.1', port }], log));
   const accepted: Connection[] = [];
@@ -50,9 +66,8 @@ async function listening(material: () => TlsMaterial | undefined) {
       if (ready === undefined) waiting.push(resolve);
       else resolve(ready);
     });
-  const dial = (use: TlsMaterial) =>
-    network.connect(`127.0.0.1:${port}`, { material: use, alpn: ALPN_DR, timeoutMs: SLOW_MS }, signal);
-  return { port, listener, next, dial, accepted };
+  t.after(() => listener.close());
+  return { port, next, dial: (use: TlsMaterial) => dialAt(port, use), accepted };
 }
 
 async function material() {
@@ -62,9 +77,9 @@ async function material() {
   return { ca, server, client };
 }
 
-test('frames of every size arrive whole and in order, and each side sees the key of the other', async () => {
+test('frames of every size arrive whole and in order, and each side sees the key of the other', async (t) => {
   const { server, client } = await material();
-  const { listener, next, dial } = await listening(() => server);
+  const { next, dial } = await listening(t, () => server);
   const ours = await dial(client);
   const theirs = await next();
   assert.deepEqual(
@@ -88,12 +103,11 @@ test('frames of every size arrive whole and in order, and each side sees the key
   ours.close();
   assert.equal(await theirs.receive(), undefined);
   await assert.rejects(ours.send(new Uint8Array(1)));
-  await listener.close();
 });
 
-test('a sender waits while the receiver does not read', async () => {
+test('a sender waits while the receiver does not read', async (t) => {
   const { server, client } = await material();
-  const { listener, next, dial } = await listening(() => server);
+  const { next, dial } = await listening(t, () => server);
   const ours = await dial(client);
   const theirs = await next();
   let sent = 0;
@@ -105,68 +119,52 @@ test('a sender waits while the receiver does not read', async () => {
   assert.ok(sent < 60, 'the sender ran ahead without bound');
   for (let i = 1; i < 64; i++) await theirs.receive();
   await sending;
-  await listener.close();
 });
 
-test('a client without a certificate of the replication set is refused everywhere', async () => {
+test('a client without a certificate of the replication set is refused everywhere', async (t) => {
   const { server } = await material();
-  const { port, listener, accepted } = await listening(() => server);
+  const { port, accepted } = await listening(t, () => server);
   const other = await material();
   const foreign: TlsMaterial = { identity: other.client.identity, authority: server.authority };
-  const network = tlsNetwork(clusterPort([], log));
-  const options = { material: foreign, alpn: ALPN_DR, timeoutMs: SLOW_MS };
   // TLS 1.3 tells the client of the refusal only after its own side is done.
-  const refused = await network.connect(`127.0.0.1:${port}`, options, signal).then(
+  const refused = await dialAt(port, foreign).then(
     (connection) => connection.receive().catch(() => undefined),
     () => undefined,
   );
   assert.equal(refused, undefined);
   const bare = connectTls({ host: '127.0.0.1', port, rejectUnauthorized: false, ALPNProtocols: [ALPN_DR] });
-  await new Promise<void>((resolve) => {
-    bare.on('error', () => resolve());
-    bare.on('close', () => resolve());
-  });
+  await closed(bare);
   assert.equal(accepted.length, 0);
-  await listener.close();
 });
 
-test('a client does not talk to a server that the CA did not sign', async () => {
+test('a client does not talk to a server that the CA did not sign', async (t) => {
   const { server, client } = await material();
-  const { listener, dial } = await listening(() => server);
+  const { dial } = await listening(t, () => server);
   const other = await material();
   await assert.rejects(dial({ identity: client.identity, authority: other.ca.certificate }), /dial/);
-  await listener.close();
 });
 
-test('another ALPN protocol and TLS 1.2 are refused', async () => {
+test('another ALPN protocol and TLS 1.2 are refused', async (t) => {
   const { server, client } = await material();
-  const { port, listener, accepted } = await listening(() => server);
-  const network = tlsNetwork(clusterPort([], log));
-  const options = { material: client, alpn: 'raft_storage_v1', timeoutMs: SLOW_MS };
-  await assert.rejects(network.connect(`127.0.0.1:${port}`, options, signal), NotServing);
+  const { port, accepted } = await listening(t, () => server);
+  await assert.rejects(dialAt(port, client, 'raft_storage_v1'), NotServing);
   const old = connectTls({ host: '127.0.0.1', port, maxVersion: 'TLSv1.2', rejectUnauthorized: false });
-  await new Promise<void>((resolve) => old.on('error', () => resolve()));
+  await once(old, 'error');
   assert.equal(accepted.length, 0);
-  await listener.close();
 });
 
-test('without TLS material every connection is closed', async () => {
+test('without TLS material every connection is closed', async (t) => {
   const { client } = await material();
-  const { port, listener, dial } = await listening(() => undefined);
+  const { port, dial } = await listening(t, () => undefined);
   await assert.rejects(dial(client));
-  const raw = connectTcp(port, '127.0.0.1');
-  await new Promise<void>((resolve) => {
-    raw.on('close', () => resolve());
-    raw.on('error', () => undefined);
-  });
-  await listener.close();
+  await closed(connectTcp(port, '127.0.0.1'));
 });
 
-test('new TLS material applies to the next connection', async () => {
+test('new TLS material applies to the next connection', async (t) => {
   const first = await material();
   const second = await material();
   let current = first.server;
-  const { listener, next, dial } = await listening(() => current);
+  const { next, dial } = await listening(t, () => current);
   await dial(first.client);
   (await next()).close();
   current = second.server;
@@ -174,17 +172,16 @@ test('new TLS material applies to the next connection', async () => {
   const theirs = await next();
   await ours.send(Uint8Array.of(1));
   assert.deepEqual(await theirs.receive(), Uint8Array.of(1));
-  await listener.close();
 });
 
-test('idle connections without a handshake do not keep a secondary out', async () => {
+test('idle connections without a handshake do not keep a secondary out', async (t) => {
   const { server, client } = await material();
-  const { port, listener, next, dial } = await listening(() => server);
+  const { port, next, dial } = await listening(t, () => server);
   const silent = await Promise.all(
     Array.from({ length: HANDSHAKES_MAX + 20 }, async () => {
       const socket = connectTcp(port, '127.0.0.1');
       socket.on('error', () => undefined);
-      await new Promise((resolve) => socket.once('connect', resolve));
+      await once(socket, 'connect');
       return socket;
     }),
   );
@@ -193,42 +190,30 @@ test('idle connections without a handshake do not keep a secondary out', async (
   await ours.send(Uint8Array.of(1));
   assert.deepEqual(await theirs.receive(), Uint8Array.of(1));
   for (const socket of silent) socket.destroy();
-  await listener.close();
 });
 
-test('a frame length beyond any that a secondary sends closes the connection', async () => {
+test('a frame length beyond any that a secondary sends closes the connection', async (t) => {
   const { server, client } = await material();
-  const { port, listener, next } = await listening(() => server);
-  const pem = (label: string, der: Uint8Array) =>
-    `-----BEGIN ${label}-----\n${Buffer.from(der).toString('base64')}\n-----END ${label}-----`;
+  const { port, next } = await listening(t, () => server);
   const hostile = connectTls({
     host: '127.0.0.1',
     port,
-    cert: pem('CERTIFICATE', client.identity.certificate),
-    key: pem('PRIVATE KEY', client.identity.privateKey),
-    ca: pem('CERTIFICATE', client.authority),
+    ...credentials(client),
     checkServerIdentity: () => undefined,
     ALPNProtocols: [ALPN_DR],
   });
-  hostile.on('error', () => undefined);
+  const ended = closed(hostile);
   const theirs = await next();
   const length = Buffer.alloc(4);
   length.writeUInt32BE(REQUEST_FRAME_BYTES_MAX + 1);
   hostile.write(length);
   await assert.rejects(theirs.receive(), /frame of/);
-  await new Promise<void>((resolve) => hostile.on('close', () => resolve()));
-  await listener.close();
+  await ended;
 });
 
 test('dialling where nobody listens is a Fault that names the address', async () => {
   const { client } = await material();
-  const port = await freePort();
-  const network = tlsNetwork(clusterPort([], log));
-  const options = { material: client, alpn: ALPN_DR, timeoutMs: SLOW_MS };
-  await assert.rejects(
-    network.connect(`127.0.0.1:${port}`, options, signal),
-    /127\.0\.0\.1:\d+: connection refused/,
-  );
+  await assert.rejects(dialAt(await freePort(), client), /127\.0\.0\.1:\d+: connection refused/);
 });
 
 test('a call for the successor reaches a cluster that took the place of the caller, and no other', async () => {
@@ -275,11 +260,10 @@ test('a call for the successor reaches a cluster that took the place of the call
 
 test('a caller meets the retired certificate of the CA that it trusts, and needs a certificate of that CA', async (t) => {
   const [present, retired, other] = [await material(), await material(), await material()];
-  const { listener, next, dial, accepted } = await listening(() => ({
+  const { next, dial, accepted } = await listening(t, () => ({
     ...present.server,
     retired: [retired.server],
   }));
-  t.after(() => listener.close());
   for (const { client, server } of [retired, present, retired]) {
     const connection = await dial(client);
     assert.deepEqual(connection.peerCertificate, server.identity.certificate);

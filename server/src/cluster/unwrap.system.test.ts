@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer, type RequestListener, type Server } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { UnwrapRefused } from '@holdfast/core/replication/link/enroll/unwrap';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
 import { listenLocally } from '../../../tools/cluster/ports.ts';
@@ -16,26 +16,26 @@ const { log } = systemEnv();
 const unwrap = unwrapOverHttp(log);
 const CALL = { token: 'a.b.c', caFile: '', caPath: '', caCert: '', clientCertPem: '', clientKeyPem: '' };
 
-async function serving(listener: RequestListener): Promise<{ address: string; server: Server }> {
+/** The address of a server that runs until the test ends. */
+async function serving(t: TestContext, listener: RequestListener): Promise<string> {
   const server = createServer(listener);
-  const port = await listenLocally(server);
-  return { address: `http://127.0.0.1:${port}`, server };
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${await listenLocally(server)}`;
 }
 
-test("the token is sent as the client token of one PUT, and the response's data is returned", async () => {
+test("the token is sent as the client token of one PUT, and the response's data is returned", async (t) => {
   const seen: unknown[] = [];
-  const { address, server } = await serving((request, response) => {
+  const address = await serving(t, (request, response) => {
     seen.push([request.method, request.url, request.headers['x-vault-token']]);
     response.end(JSON.stringify({ data: { id: 'b' } }));
   });
   assert.deepEqual(await unwrap({ ...CALL, apiAddress: `${address}/` }), { id: 'b' });
   assert.deepEqual(seen, [['PUT', '/v1/sys/wrapping/unwrap', 'a.b.c']]);
-  server.close();
 });
 
-test('every other status, including a redirect, is refused with its code, and the body is not echoed', async () => {
+test('every other status, including a redirect, is refused with its code, and the body is not echoed', async (t) => {
   for (const status of [400, 403, 404, 307, 501]) {
-    const { address, server } = await serving((_request, response) => {
+    const address = await serving(t, (_request, response) => {
       response.writeHead(status, { location: 'http://127.0.0.1:1/' }).end('{"errors":["secret words"]}');
     });
     await assert.rejects(unwrap({ ...CALL, apiAddress: address }), (error) => {
@@ -44,26 +44,22 @@ test('every other status, including a redirect, is refused with its code, and th
       assert.doesNotMatch(error.message, /secret words/);
       return true;
     });
-    server.close();
   }
 });
 
 test('a token that is refused after a lost response is reported with that cause', async (t) => {
   let asked = 0;
-  const { address, server } = await serving((_request, response) =>
+  const address = await serving(t, (_request, response) =>
     asked++ === 0 ? response.destroy() : response.writeHead(400).end(),
   );
-  t.after(() => server.close());
   await assert.rejects(unwrap({ ...CALL, apiAddress: address }), /that attempt may have used the token/);
 });
 
-test('a response without a wrapped token, or an oversized one, is refused', async () => {
+test('a response without a wrapped token, or an oversized one, is refused', async (t) => {
   const bodies = ['', 'null', '[]', '{"data":7}', '{"data":null}', 'x'.repeat(2 * 1024 * 1024)];
   for (const body of bodies) {
-    const { address, server } = await serving((_request, response) => response.end(body));
+    const address = await serving(t, (_request, response) => response.end(body));
     await assert.rejects(unwrap({ ...CALL, apiAddress: address }));
-    server.closeAllConnections();
-    server.close();
   }
 });
 

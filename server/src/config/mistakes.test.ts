@@ -17,9 +17,17 @@ function problems(text: string, environment: Readonly<Record<string, string>> = 
 const LISTENER = 'listener "tcp" {\n  tls_disable = true\n}\n';
 const BASE = `storage "inmem" {}\n${LISTENER}`;
 
+const BE_DURATION = 'must be a duration such as "30s" or "768h", or seconds';
+const BE_URL = 'must be a URL such as "https://vault.example.com:8200"';
+const BE_HOST_PORT = 'must be host:port, such as "127.0.0.1:8200"';
+
+const tcp = (address: string, more = '') =>
+  `listener "tcp" {\n  address = "${address}"\n  tls_disable = true\n${more}}\n`;
+const both = (a: string, b: string, more = '') => problems(`storage "inmem" {}\n${a}${b}${more}`);
+
 test('a mistake at the top of the file is reported with its position and a hint', () => {
   const rows: readonly (readonly [string, string])[] = [
-    ['api_adr = "http://a"', '3:0: unknown setting "api_adr"; did you mean "api_addr"?'],
+    ['api_adr = "http://a"', '1:1: unknown setting "api_adr"; did you mean "api_addr"?'],
     ['listner "tcp" {}', '1:1: unknown setting "listner"; did you mean "listener"?'],
     ['clustre_addr = "x"', '1:1: unknown setting "clustre_addr"; did you mean "cluster_addr"?'],
     [
@@ -35,18 +43,9 @@ test('a mistake at the top of the file is reported with its position and a hint'
     ['ui = [true]', '1:6: "ui" must be true or false, not a list'],
     ['ui {}', '1:4: "ui" must be true or false, not a block'],
     ['cluster_name = ["a"]', '1:16: "cluster_name" must be a text, not a list'],
-    [
-      'default_lease_ttl = "soon"',
-      '1:21: "default_lease_ttl" must be a duration such as "30s" or "768h", or seconds, not "soon"',
-    ],
-    [
-      'max_lease_ttl = true',
-      '1:17: "max_lease_ttl" must be a duration such as "30s" or "768h", or seconds, not true',
-    ],
-    [
-      'max_lease_ttl = -1',
-      '1:17: "max_lease_ttl" must be a duration such as "30s" or "768h", or seconds, not -1',
-    ],
+    ['default_lease_ttl = "soon"', `1:21: "default_lease_ttl" ${BE_DURATION}, not "soon"`],
+    ['max_lease_ttl = true', `1:17: "max_lease_ttl" ${BE_DURATION}, not true`],
+    ['max_lease_ttl = -1', `1:17: "max_lease_ttl" ${BE_DURATION}, not -1`],
     [
       'log_level = "inof"',
       '1:1: "log_level" must be one of trace, debug, info, warn, error, not "inof"; did you mean "info"?',
@@ -66,22 +65,10 @@ test('a mistake at the top of the file is reported with its position and a hint'
       'log_rotate_max_files = -2',
       '1:24: "log_rotate_max_files" must be a whole number of at least -1, not -2',
     ],
-    [
-      'api_addr = "vault:8200"',
-      'c.hcl:1:1: "api_addr" must be a URL such as "https://vault.example.com:8200", not "vault:8200"',
-    ],
-    [
-      'api_addr = "ftp://a"',
-      'c.hcl:1:1: "api_addr" must be a URL such as "https://vault.example.com:8200", not "ftp://a"',
-    ],
-    [
-      'api_addr = "https://u:p@a"',
-      'c.hcl:1:1: "api_addr" must be a URL such as "https://vault.example.com:8200", not "https://u:p@a"',
-    ],
-    [
-      'cluster_addr = "10.0.0.1"',
-      'c.hcl:1:1: "cluster_addr" must be a URL such as "https://vault.example.com:8200", not "10.0.0.1"',
-    ],
+    ['api_addr = "vault:8200"', `1:1: "api_addr" ${BE_URL}, not "vault:8200"`],
+    ['api_addr = "ftp://a"', `1:1: "api_addr" ${BE_URL}, not "ftp://a"`],
+    ['api_addr = "https://u:p@a"', `1:1: "api_addr" ${BE_URL}, not "https://u:p@a"`],
+    ['cluster_addr = "10.0.0.1"', `1:1: "cluster_addr" ${BE_URL}, not "10.0.0.1"`],
     [
       'api_addr = "http://{{ GetPrivatIP }}:8200"',
       '1:1: address template "{{ GetPrivatIP }}": unknown function "GetPrivatIP"; did you mean "GetPrivateIP"?',
@@ -104,7 +91,7 @@ test('a mistake at the top of the file is reported with its position and a hint'
     ],
     [
       'telemetry { prometheus_retention_time = "x" }',
-      '1:41: "prometheus_retention_time" in "telemetry" must be a duration such as "30s" or "768h", or seconds, not "x"',
+      `1:41: "prometheus_retention_time" in "telemetry" ${BE_DURATION}, not "x"`,
     ],
     [
       'replication { logshipper_buffer_lenght = 1 }',
@@ -116,12 +103,11 @@ test('a mistake at the top of the file is reported with its position and a hint'
     ],
     [
       'default_lease_ttl = "1h"\nmax_lease_ttl = "30m"',
-      'c.hcl:1:1: "default_lease_ttl" (3600s) is longer than "max_lease_ttl" (1800s)',
+      '1:1: "default_lease_ttl" (3600s) is longer than "max_lease_ttl" (1800s)',
     ],
   ];
   for (const [line, wanted] of rows) {
-    const place = wanted.startsWith('c.hcl:') ? wanted : `c.hcl:${wanted.replace('3:0', '1:1')}`;
-    assert.deepEqual(problems(`${line}\n${BASE}`), [place], line);
+    assert.deepEqual(problems(`${line}\n${BASE}`), [`c.hcl:${wanted}`], line);
   }
 });
 
@@ -133,23 +119,17 @@ test('a mistake in a listener is reported with its position and a hint', () => {
       '3:1: unknown setting "tls_disabled" in listener "tcp"; did you mean "tls_disable"?',
     ],
     ['tls_cert = "a"', '3:1: unknown setting "tls_cert" in listener "tcp"; did you mean "tls_cert_file"?'],
-    ['address = "a:b:c"', '3:1: "address" must be host:port, such as "127.0.0.1:8200", not "a:b:c"'],
-    ['address = "a:99999"', '3:1: "address" must be host:port, such as "127.0.0.1:8200", not "a:99999"'],
-    [
-      'address = "http://a:8200"',
-      '3:1: "address" must be host:port, such as "127.0.0.1:8200", not "http://a:8200"',
-    ],
-    [
-      'cluster_address = "a:b:c"',
-      '3:1: "cluster_address" must be host:port, such as "127.0.0.1:8200", not "a:b:c"',
-    ],
+    ['address = "a:b:c"', `3:1: "address" ${BE_HOST_PORT}, not "a:b:c"`],
+    ['address = "a:99999"', `3:1: "address" ${BE_HOST_PORT}, not "a:99999"`],
+    ['address = "http://a:8200"', `3:1: "address" ${BE_HOST_PORT}, not "http://a:8200"`],
+    ['cluster_address = "a:b:c"', `3:1: "cluster_address" ${BE_HOST_PORT}, not "a:b:c"`],
     [
       'max_request_size = "lots"',
       '3:20: "max_request_size" in listener "tcp" must be a number of bytes such as 33554432 or "32MiB", not "lots"',
     ],
     [
       'max_request_duration = "-1s"',
-      '3:24: "max_request_duration" in listener "tcp" must be a duration such as "30s" or "768h", or seconds, not "-1s"',
+      `3:24: "max_request_duration" in listener "tcp" ${BE_DURATION}, not "-1s"`,
     ],
     [
       'tls_max_version = "tls11"',
@@ -300,8 +280,6 @@ test('what is missing is reported', () => {
 });
 
 test('two listeners with one address are reported with both positions', () => {
-  const tcp = (address: string) => `listener "tcp" {\n  address = "${address}"\n  tls_disable = true\n}\n`;
-  const both = (a: string, b: string) => problems(`storage "inmem" {}\n${a}${b}`);
   const taken = (a: string, b: string) => [
     `c.hcl:6:1: "address" of this listener, ${b}, is taken by the listener at c.hcl:2:1 with ${a}`,
   ];
@@ -325,9 +303,6 @@ test('two listeners with one address are reported with both positions', () => {
 });
 
 test('a cluster port that a listener takes is reported before it is needed', () => {
-  const tcp = (address: string, more = '') =>
-    `listener "tcp" {\n  address = "${address}"\n  tls_disable = true\n${more}}\n`;
-  const both = (a: string, b: string, more = '') => problems(`storage "inmem" {}\n${a}${b}${more}`);
   assert.deepEqual(both(tcp('0.0.0.0:8200'), tcp('127.0.0.1:8201')), [
     'c.hcl:2:1: the cluster port of this listener, 0.0.0.0:8201, is taken by the listener at c.hcl:6:1 with 127.0.0.1:8201: give this one another "cluster_address"',
   ]);
@@ -344,8 +319,8 @@ test('a wrong address of the cluster or the API is reported together with the ot
     ),
     [
       'c.hcl:5:1: unknown setting "uii"; did you mean "ui"?',
-      'c.hcl:6:1: "cluster_addr" must be a URL such as "https://vault.example.com:8200", not "a b"',
-      'c.hcl:7:1: "api_addr" must be a URL such as "https://vault.example.com:8200", not "vault:8200"',
+      `c.hcl:6:1: "cluster_addr" ${BE_URL}, not "a b"`,
+      `c.hcl:7:1: "api_addr" ${BE_URL}, not "vault:8200"`,
       'c.hcl:8:1: "default_lease_ttl" (3599996400s) is longer than "max_lease_ttl" (2764800s)',
     ],
   );
@@ -373,7 +348,7 @@ test('a file that is not HCL is reported with the position where parsing stopped
 
 test('a mistake in the environment names the variable', () => {
   assert.deepEqual(problems(BASE, { VAULT_API_ADDR: 'vault:8200' }), [
-    'VAULT_API_ADDR must be a URL such as "https://vault.example.com:8200", not "vault:8200"',
+    `VAULT_API_ADDR ${BE_URL}, not "vault:8200"`,
   ]);
   assert.deepEqual(problems(BASE, { VAULT_REQUEST_WORKERS: 'all' }), [
     'VAULT_REQUEST_WORKERS must be a whole number from 0 to 64, not "all"',

@@ -138,8 +138,7 @@ test('a full listener closes a connection whose client neither sends nor reads, 
   using admitted = new DisposableStack();
   for (let count = 0; count < 2; await pause(100)) {
     const client = admitted.use(new RawClient(edge.port));
-    client.send(['GET /v1/a HTTP/1.1', 'Host: x', '']);
-    if ((await client.answer()) !== undefined) count += 1;
+    if ((await client.ask()) !== undefined) count += 1;
   }
   await until(() => edge.front.inFlight() === 1);
   finish.resolve(OK);
@@ -156,10 +155,7 @@ test('a caller that uses all connections gives way to others, however many token
     },
   });
   using clients = new DisposableStack();
-  const ask = async (client: RawClient, owner: string) => {
-    client.send([`GET /v1/${owner} HTTP/1.1`, 'Host: x', '']);
-    return (await client.answer())?.status;
-  };
+  const ask = async (client: RawClient, owner: string) => (await client.ask('GET', `/v1/${owner}`))?.status;
   const connect = async (owner: string) => {
     const client = clients.use(new RawClient(edge.port));
     return { client, status: await ask(client, owner) };

@@ -3,22 +3,26 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { slicesOf } from '@holdfast/core/base/pace';
-import type { Feed } from '@holdfast/core/model/logical/request';
+import type { Feed, Request } from '@holdfast/core/model/logical/request';
 import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import { until } from '../../../tools/cluster/node.ts';
 import { Budget, sharedBudget } from './budget.ts';
 import { exchange, OK, openEdge, RawClient } from './testing/edge.ts';
 
-/** A promise that a test settles. */
-function gate(): { readonly opened: Promise<void>; open(): void } {
-  let open = (): void => undefined;
-  const opened = new Promise<void>((resolve) => {
-    open = resolve;
-  });
-  return { opened, open };
+/** A handler that holds the requests for `path` until `finish` is called. `arrived` resolves at the first of them. */
+function holding(path: string) {
+  const [arrival, end] = [Promise.withResolvers<void>(), Promise.withResolvers<HttpResult>()];
+  const handle = async (request: Request) => {
+    if (request.path !== path) return OK;
+    arrival.resolve();
+    return end.promise;
+  };
+  return { handle, arrived: arrival.promise, finish: () => end.resolve(OK) };
 }
 
 function errors(body: string | undefined): unknown {
@@ -57,9 +61,9 @@ test('204 has no body and HEAD sends the head of GET', async () => {
   client.send(['HEAD /v1/a HTTP/1.1', 'Host: x', '', 'DELETE /v1/none HTTP/1.1', 'Host: x', '']);
   const text: string[] = [];
   client.socket.on('data', (chunk) => text.push(String(chunk)));
-  const head = gate();
-  client.socket.on('data', () => text.join('').includes(' 204 ') && head.open());
-  await head.opened;
+  const head = Promise.withResolvers<void>();
+  client.socket.on('data', () => text.join('').includes(' 204 ') && head.resolve());
+  await head.promise;
   const both = text.join('');
   assert.match(both, /^HTTP\/1\.1 200 OK\r\n[\s\S]*content-length: 12\r\n[\s\S]*?\r\n\r\nHTTP\/1\.1 204 /i);
 });
@@ -134,8 +138,7 @@ test('malformed JSON is refused with 400 and the connection stays open', async (
   const refused = await client.answer();
   assert.equal(refused?.status, 400);
   assert.match(String(errors(refused?.body)), /^failed to parse JSON input/);
-  client.send(['GET /v1/b HTTP/1.1', 'Host: x', '']);
-  assert.equal((await client.answer())?.status, 200);
+  assert.equal((await client.ask('GET', '/v1/b'))?.status, 200);
 });
 
 test('a body whose declared length is too large is refused unread', async () => {
@@ -261,37 +264,28 @@ test('malformed HTTP is refused with 400 and the connection ends', async () => {
 });
 
 test('pipelined requests are answered in their order', async () => {
-  const slow = gate();
+  const slow = Promise.withResolvers<void>();
   await using edge = await openEdge({
     handle: async (request) => {
-      if (request.path === 'first') await slow.opened;
+      if (request.path === 'first') await slow.promise;
       return { ...OK, body: utf8(request.path) };
     },
   });
   using client = new RawClient(edge.port);
   client.send(['first', 'second', 'third'].flatMap((name) => [`GET /v1/${name} HTTP/1.1`, 'Host: x', '']));
-  slow.open();
+  slow.resolve();
   const bodies = [];
   for (let i = 0; i < 3; i++) bodies.push((await client.answer())?.body);
   assert.deepEqual(bodies, ['first', 'second', 'third']);
 });
 
 test('a full node serves only probes and operators, and a client that disconnects frees its slot', async () => {
-  const arrived = gate();
-  const finish = gate();
-  await using edge = await openEdge({
-    front: { requestsInFlight: new Budget(sharedBudget(1)) },
-    handle: async (request) => {
-      if (request.path !== 'slow') return OK;
-      arrived.open();
-      await finish.opened;
-      return OK;
-    },
-  });
+  const { handle, arrived, finish } = holding('slow');
+  await using edge = await openEdge({ front: { requestsInFlight: new Budget(sharedBudget(1)) }, handle });
   {
     using client = new RawClient(edge.port);
     client.send(['GET /v1/slow HTTP/1.1', 'Host: x', '']);
-    await arrived.opened;
+    await arrived;
     const refused = await exchange(edge.port, 'GET', '/v1/b');
     assert.equal(refused?.status, 503);
     assert.equal(refused?.headers['retry-after'], '1');
@@ -303,67 +297,49 @@ test('a full node serves only probes and operators, and a client that disconnect
     ] as const)
       assert.equal((await exchange(edge.port, method, `/v1/${path}`))?.status, status, path);
   }
-  finish.open();
-  while (edge.front.inFlight() > 0) await new Promise((resolve) => setImmediate(resolve));
+  finish();
+  while (edge.front.inFlight() > 0) await yieldToEventLoop();
   assert.equal((await exchange(edge.port, 'GET', '/v1/b'))?.status, 200);
 });
 
 test('a connection beyond the limit evicts a silent one, then one that has long been idle', async () => {
   await using edge = await openEdge({ connectionsMax: 2 });
-  const ask = ['GET /v1/a HTTP/1.1', 'Host: x', ''];
   using served = new RawClient(edge.port);
-  served.send(ask);
-  assert.equal((await served.answer())?.status, 200);
+  assert.equal((await served.ask())?.status, 200);
   using silent = new RawClient(edge.port);
   using third = new RawClient(edge.port);
-  third.send(ask);
-  assert.equal((await third.answer())?.status, 200);
+  assert.equal((await third.ask())?.status, 200);
   assert.equal(await silent.answer(), undefined);
-  served.send(ask);
-  assert.equal((await served.answer())?.status, 200);
+  assert.equal((await served.ask())?.status, 200);
   using early = new RawClient(edge.port);
   assert.equal(await early.answer(), undefined, 'both others were just used');
   edge.env.clock.skip(10_000);
   using fourth = new RawClient(edge.port);
-  fourth.send(ask);
-  assert.equal((await fourth.answer())?.status, 200);
+  assert.equal((await fourth.ask())?.status, 200);
   assert.equal(await third.answer(), undefined, 'it was idle for longer');
-  served.send(ask);
-  assert.equal((await served.answer())?.status, 200);
+  assert.equal((await served.ask())?.status, 200);
   const told = edge.env.log.lines.filter(({ message }) => message.startsWith('too many connections'));
   assert.equal(told.length, 1);
 });
 
 test('a connection that carries a request is never ended for a new one', async () => {
-  const finish = gate();
-  await using edge = await openEdge({
-    connectionsMax: 1,
-    handle: async () => {
-      await finish.opened;
-      return OK;
-    },
-  });
+  const { handle, arrived, finish } = holding('a');
+  await using edge = await openEdge({ connectionsMax: 1, handle });
   using busy = new RawClient(edge.port);
   busy.send(['GET /v1/a HTTP/1.1', 'Host: x', '']);
-  while (edge.front.inFlight() === 0) await new Promise((resolve) => setImmediate(resolve));
+  await arrived;
   using late = new RawClient(edge.port);
   assert.equal(await late.answer(), undefined);
-  finish.open();
+  finish();
   assert.equal((await busy.answer())?.status, 200);
 });
 
 test('a request that takes too long times out with 500', async () => {
-  const never = gate();
-  await using edge = await openEdge({
-    settings: { max_request_duration: '50ms' },
-    handle: async () => {
-      await never.opened;
-      return OK;
-    },
-  });
+  const { handle, finish } = holding('a');
+  await using edge = await openEdge({ settings: { max_request_duration: '50ms' }, handle });
   const got = await exchange(edge.port, 'GET', '/v1/a');
   assert.deepEqual([got?.status, errors(got?.body)], [500, ['context deadline exceeded']]);
-  never.open();
+  finish();
 });
 
 test('a handler that throws gives 500 without detail, and the detail goes to the log', async () => {
@@ -502,14 +478,10 @@ test('lines are streamed until the client disconnects, the lines end or the serv
   const takers: ((line: string) => void)[] = [];
   const ends: (() => void)[] = [];
   let stopped = 0;
-  let wake = (): void => undefined;
   const feed: Feed = (take, end) => {
     takers.push(take);
     ends.push(end);
-    return () => {
-      stopped += 1;
-      wake();
-    };
+    return () => void stopped++;
   };
   await using edge = await openEdge({
     handle: async () => ({ status: 200, headers: {}, body: EMPTY, feed }),
@@ -519,13 +491,7 @@ test('lines are streamed until the client disconnects, the lines end or the serv
     assert.equal(answer.status, 200);
     return { answer, reader: answer.body?.getReader() };
   };
-  const stops = async (count: number) => {
-    while (stopped < count) {
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-      });
-    }
-  };
+  const stops = (count: number) => until(`${count} feeds have stopped`, () => stopped >= count);
   const next = async ({ reader }: Awaited<ReturnType<typeof follow>>) =>
     text((await reader?.read())?.value ?? EMPTY);
 
@@ -552,26 +518,19 @@ test('lines are streamed until the client disconnects, the lines end or the serv
 });
 
 test('closing a listener ends idle connections at once and lets requests finish', async () => {
-  const arrived = gate();
-  const finish = gate();
-  const edge = await openEdge({
-    handle: async () => {
-      arrived.open();
-      await finish.opened;
-      return OK;
-    },
-  });
+  const { handle, arrived, finish } = holding('a');
+  const edge = await openEdge({ handle });
   using silent = new RawClient(edge.port);
   silent.write('GET /v1/x HT');
   using idle = new RawClient(edge.port);
   using busy = new RawClient(edge.port);
   busy.send(['GET /v1/a HTTP/1.1', 'Host: x', '']);
-  await arrived.opened;
+  await arrived;
   edge.front.closeConnections();
   const closed = edge.listener.close(60_000);
   await idle.ended();
   await silent.ended();
-  finish.open();
+  finish();
   const got = await busy.answer();
   assert.equal(got?.status, 200);
   assert.equal(got?.headers['connection'], 'close');
@@ -580,21 +539,14 @@ test('closing a listener ends idle connections at once and lets requests finish'
 });
 
 test('closing a listener cuts requests that do not finish in time', async () => {
-  const arrived = gate();
-  const never = gate();
-  const edge = await openEdge({
-    handle: async () => {
-      arrived.open();
-      await never.opened;
-      return OK;
-    },
-  });
+  const { handle, arrived, finish } = holding('a');
+  const edge = await openEdge({ handle });
   using busy = new RawClient(edge.port);
   busy.send(['GET /v1/a HTTP/1.1', 'Host: x', '']);
-  await arrived.opened;
+  await arrived;
   await edge.listener.close(1);
   assert.equal(await busy.answer(), undefined);
-  never.open();
+  finish();
 });
 
 test('a large response arrives complete, and a client that disconnects during it affects no other', async () => {
@@ -606,9 +558,7 @@ test('a large response arrives complete, and a client that disconnects during it
     });
   const left = await get();
   left.once('error', () => undefined).destroy();
-  const chunks: Buffer[] = [];
-  for await (const chunk of await get()) chunks.push(chunk as Buffer);
-  assert.ok(Buffer.concat(chunks).equals(body));
+  assert.ok((await buffer(await get())).equals(body));
 });
 
 test('a request beyond a limit of its listener is refused, and one at the limit passes', async () => {

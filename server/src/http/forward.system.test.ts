@@ -11,7 +11,7 @@ import { skippedTime } from '../testing/system-env.ts';
 import { RETIRED_CERTIFICATE_MS_MAX } from './forwarded.ts';
 import { testCertificates } from './testing/certificates.ts';
 import { exchange, OK, RawClient } from './testing/edge.ts';
-import { clusterMaterial, type Lead, type Node, openNode } from './testing/nodes.ts';
+import { clusterMaterial, type Lead, type Node, openNode, openPair } from './testing/nodes.ts';
 
 const material = await clusterMaterial();
 
@@ -28,10 +28,8 @@ function json(body: string | undefined): unknown {
 }
 
 test('a request arrives at the active node as if its client had come there', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material);
+  const { active, standby } = pair;
   const requests: readonly (readonly [string, string, string | undefined])[] = [
     ['GET', '/v1/secret/a?version=2', undefined],
     ['LIST', '/v1/secret/a', undefined],
@@ -49,9 +47,8 @@ test('a request arrives at the active node as if its client had come there', asy
     'X-Other: 2',
   ];
   for (const [method, path, body] of requests) {
-    const options = { headers, ...(body !== undefined && { body }) };
-    const straight = await exchange(active.edge.port, method, path, options);
-    const forwarded = await exchange(standby.edge.port, method, path, options);
+    const straight = await exchange(active.edge.port, method, path, { headers, body });
+    const forwarded = await exchange(standby.edge.port, method, path, { headers, body });
     assert.equal(forwarded?.status, 200, `${method} ${path}`);
     assert.deepEqual(
       { ...forwarded, headers: { ...forwarded?.headers, date: '' } },
@@ -69,10 +66,8 @@ test('a request arrives at the active node as if its client had come there', asy
 });
 
 test('requests in a row share one connection to the active node', async (t) => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material);
+  const { standby } = pair;
   const reuse = t.mock.method(Agent.prototype, 'reuseSocket');
   for (const method of ['GET', 'DELETE', 'GET'])
     assert.equal((await exchange(standby.edge.port, method, '/v1/a'))?.status, 200);
@@ -80,10 +75,8 @@ test('requests in a row share one connection to the active node', async (t) => {
 });
 
 test('bodies that never arrive at a standby node hold a bounded number of slots on the active node', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material, { front: { forwardedBodiesMax: 3 } });
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material, { active: { front: { forwardedBodiesMax: 3 } } });
+  const { active, standby } = pair;
   using clients = new DisposableStack();
   const ended = Array.from({ length: 4 }, () => {
     const client = clients.use(new RawClient(standby.edge.port));
@@ -96,10 +89,8 @@ test('bodies that never arrive at a standby node hold a bounded number of slots 
 });
 
 test('a request that this node serves itself is not forwarded', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material);
+  const { active, standby } = pair;
   assert.equal((await exchange(standby.edge.port, 'GET', '/v1/sys/health'))?.status, 200);
   assert.equal(standby.edge.requests.length, 1);
   assert.equal(active.edge.requests.length, 0);
@@ -107,20 +98,19 @@ test('a request that this node serves itself is not forwarded', async () => {
 
 test('address, certificates and rules are those of the listener that the client came to', async () => {
   using certificates = await testCertificates();
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material, {
-    settings: {
-      tls_cert_file: certificates.certFile,
-      tls_key_file: certificates.keyFile,
-      tls_client_ca_file: certificates.caFile,
-      tls_require_and_verify_client_cert: true,
-      x_forwarded_for_authorized_addrs: '127.0.0.1',
-      redact_addresses: true,
-      custom_response_headers: { default: { 'X-House': ['standby'] } },
+  await using pair = await openPair(material, {
+    standby: {
+      settings: {
+        ...certificates.settings,
+        tls_client_ca_file: certificates.caFile,
+        tls_require_and_verify_client_cert: true,
+        x_forwarded_for_authorized_addrs: '127.0.0.1',
+        redact_addresses: true,
+        custom_response_headers: { default: { 'X-House': ['standby'] } },
+      },
     },
   });
-  lead.active = active;
+  const { active, standby } = pair;
   using client = new RawClient(standby.edge.port, {
     ca: certificates.ca,
     cert: readFileSync(certificates.certFile),
@@ -140,12 +130,15 @@ test('address, certificates and rules are those of the listener that the client 
 });
 
 test('the active node learns which certificates a proxy may have appended', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material, {
-    settings: { x_forwarded_for_authorized_addrs: '127.0.0.1', x_forwarded_for_client_cert_header: 'X-Cert' },
+  await using pair = await openPair(material, {
+    standby: {
+      settings: {
+        x_forwarded_for_authorized_addrs: '127.0.0.1',
+        x_forwarded_for_client_cert_header: 'X-Cert',
+      },
+    },
   });
-  lead.active = active;
+  const { active, standby } = pair;
   const value = encodeURIComponent((await certify('CN=ca', { authority: {} })).pem);
   const headers = ['X-Forwarded-For: 10.1.2.3', `X-Cert: ${value}${value},${value}`];
   await exchange(standby.edge.port, 'GET', '/v1/secret/a', { headers });
@@ -153,10 +146,8 @@ test('the active node learns which certificates a proxy may have appended', asyn
 });
 
 test('a client cannot set its identity with the forwarding header', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material);
+  const { active, standby } = pair;
   await exchange(standby.edge.port, 'GET', '/v1/secret/a');
   const origin = JSON.stringify({
     method: 'DELETE',
@@ -179,11 +170,9 @@ test('a client cannot set its identity with the forwarding header', async () => 
 });
 
 test('clients are redirected to the active node on request, and when forwarding is off', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material);
+  await using pair = await openPair(material);
+  const { lead, active, standby } = pair;
   await using silent = await openNode(lead, material, { front: { forwards: false } });
-  lead.active = active;
   const asked = await exchange(standby.edge.port, 'PUT', '/v1/secret/a%20b?x=1', {
     headers: ['X-Vault-No-Request-Forwarding: true'],
     body: '{}',
@@ -197,14 +186,15 @@ test('clients are redirected to the active node on request, and when forwarding 
 });
 
 test('bodies and responses of any size pass, and limits are those of the listener', async () => {
-  const lead: Lead = { active: undefined };
   const echo = async ({ body }: Request): Promise<HttpResult> => ({
     ...OK,
     body: utf8(`${JSON.stringify(body)}\n`),
   });
-  await using active = await openNode(lead, material, { handle: echo });
-  await using standby = await openNode(lead, material, { settings: { max_request_size: 8_000_000 } });
-  lead.active = active;
+  await using pair = await openPair(material, {
+    active: { handle: echo },
+    standby: { settings: { max_request_size: 8_000_000 } },
+  });
+  const { standby } = pair;
   const parts = Array.from({ length: 40 }, (_, at) => [`part${at}`, randomBytes(50_000).toString('hex')]);
   const body = JSON.stringify(Object.fromEntries(parts));
   const answer = await exchange(standby.edge.port, 'POST', '/v1/secret/a', { body });
@@ -250,9 +240,7 @@ test('a request under way when the active node dies runs once, and its client le
   for (const [method, body, status, words] of cases) {
     await using active = await openMortal(lead);
     lead.active = active;
-    const answer = await exchange(standby.edge.port, method, '/v1/secret/a', {
-      ...(body !== undefined && { body }),
-    });
+    const answer = await exchange(standby.edge.port, method, '/v1/secret/a', { body });
     assert.equal(answer?.status, status, method);
     assert.match(String(json(answer.body)), /object/);
     assert.match(answer.body, words);
@@ -264,15 +252,13 @@ test('a request under way when the active node dies runs once, and its client le
 });
 
 test('a truncated response is truncated for the client too', async () => {
-  const lead: Lead = { active: undefined };
-  await using standby = await openNode(lead, material);
   const lines: ((line: string) => void)[] = [];
   const feed: Feed = (take) => {
     lines.push(take);
     return () => undefined;
   };
-  await using active = await openNode(lead, material, { handle: async () => ({ ...OK, feed }) });
-  lead.active = active;
+  await using pair = await openPair(material, { active: { handle: async () => ({ ...OK, feed }) } });
+  const { active, standby } = pair;
   const answer = await fetch(`${standby.apiAddress}/v1/sys/monitor`);
   const reader = answer.body?.getReader();
   lines[0]?.('one');
@@ -292,9 +278,7 @@ test('a request that found no connection, or a node that is not active any more,
     await exchange(standby.edge.port, 'GET', '/v1/secret/warm');
     assert.equal(gone.edge.requests.length, 1);
     await gone.cut();
-    const answered = exchange(standby.edge.port, 'POST', '/v1/secret/a', {
-      ...(body !== undefined && { body }),
-    });
+    const answered = exchange(standby.edge.port, 'POST', '/v1/secret/a', { body });
     setTimeout(() => {
       lead.active = heir;
     }, 100);
@@ -325,10 +309,8 @@ test('a request that waits long for the next active node leaves nothing behind o
 });
 
 test('a standby that cannot reach the cluster port of the active node sends clients to its API', async () => {
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material);
+  const { active, standby } = pair;
   await active.cut();
   for (let turn = 0; turn < 3; turn++) {
     const answer = await exchange(standby.edge.port, 'PUT', '/v1/secret/a', { body: '{"a":1}' });
@@ -341,12 +323,10 @@ test('a standby that cannot reach the cluster port of the active node sends clie
 });
 
 test('a listener that redacts addresses redirects only on request, or when forwarding is off', async () => {
-  const lead: Lead = { active: undefined };
   const settings = { redact_addresses: true };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material, { settings });
+  await using pair = await openPair(material, { standby: { settings } });
+  const { lead, active, standby } = pair;
   await using silent = await openNode(lead, material, { settings, front: { forwards: false } });
-  lead.active = active;
   await active.cut();
   const write = (node: Node, ...headers: string[]) =>
     exchange(node.edge.port, 'PUT', '/v1/secret/a', { body: '{}', headers });
@@ -378,13 +358,11 @@ test('a node that steps down while it has a request forwards it', async () => {
 });
 
 test('a chroot goes with the request, and its client is never redirected', async () => {
-  const lead: Lead = { active: undefined };
   const settings = { chroot_namespace: '/red/app' };
-  await using active = await openNode(lead, material);
-  await using standby = await openNode(lead, material, { settings });
+  await using pair = await openPair(material, { standby: { settings } });
+  const { lead, active, standby } = pair;
   const elsewhere = async () => ({ kind: 'redirect', apiAddress: active.apiAddress }) as const;
   await using cutOff = await openNode(lead, material, { settings, node: { elsewhere } });
-  lead.active = active;
   const options = { headers: ['X-Vault-No-Request-Forwarding: true'] };
   assert.equal((await exchange(standby.edge.port, 'GET', '/v1/secret/a', options))?.status, 200);
   assert.equal((await exchange(cutOff.edge.port, 'GET', '/v1/secret/a'))?.status, 503);

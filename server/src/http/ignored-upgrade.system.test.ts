@@ -16,8 +16,7 @@ for (const isSecure of [false, true])
   test(`a client that offers h2c with each request keeps its connection, ${isSecure ? 'with' : 'without'} TLS`, async (t) => {
     const leakWarnings = t.mock.method(process, 'emitWarning');
     using files = await testCertificates();
-    const settings = isSecure ? { tls_cert_file: files.certFile, tls_key_file: files.keyFile } : {};
-    await using edge = await openEdge({ settings });
+    await using edge = await openEdge({ settings: isSecure ? files.settings : {} });
     using client = new RawClient(edge.port, isSecure ? { ca: files.ca } : undefined);
     const large = JSON.stringify({ a: 'a'.repeat(200_000) });
     for (const method of [...Array(12).fill('GET'), 'POST', ...Array(12).fill('LIST'), 'POST', 'RECOVER']) {

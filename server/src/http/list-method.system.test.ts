@@ -1,16 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import { listenLocally } from '../../../tools/cluster/ports.ts';
-import { nodeCrypto } from '../crypto/node-crypto.ts';
-import { generateDevCertificates } from '../dev/dev-certificates.ts';
-import { systemClock } from '../process/system-env.ts';
 import { continueWithList, HTTP_LISTENER, restoreMethod } from './list-method.ts';
+import { testCertificates } from './testing/certificates.ts';
 import { openEdge, RawClient } from './testing/edge.ts';
 
 const head = (method: string, path: string, body = '') => [
@@ -30,8 +25,7 @@ test('LIST in either case is a list, on a connection that stays open', async () 
     ['GET', 'd'],
     ['LIST', 'e'],
   ] as const) {
-    client.send(head(method, path));
-    assert.equal((await client.answer())?.status, 200, `${method} ${path}`);
+    assert.equal((await client.ask(method, `/v1/${path}`))?.status, 200, `${method} ${path}`);
   }
   assert.deepEqual(
     edge.requests.map((request) => [request.operation, request.path]),
@@ -58,8 +52,7 @@ test('SCAN and GET with scan=true are recursive lists, and LIST never is', async
     ['GET', 'a?scan=x', 200],
     ['BIND', 'a', 405],
   ] as const) {
-    client.send(head(method, path));
-    assert.equal((await client.answer())?.status, status);
+    assert.equal((await client.ask(method, `/v1/${path}`))?.status, status);
   }
   assert.deepEqual(
     edge.requests.map(({ operation, query }) => `${operation} ${query['scan']}`),
@@ -71,8 +64,7 @@ test('RECOVER is a write, and its stand-in is no method', async () => {
   await using edge = await openEdge();
   using client = new RawClient(edge.port);
   for (const method of ['RECOVER', 'LIST', 'RECOVER', 'REBIND']) {
-    client.send(head(method, 'a'));
-    assert.equal((await client.answer())?.status, method === 'REBIND' ? 405 : 200);
+    assert.equal((await client.ask(method))?.status, method === 'REBIND' ? 405 : 200);
   }
   assert.deepEqual(
     edge.requests.map(({ method, operation }) => `${method} ${operation}`),
@@ -97,8 +89,7 @@ test('LIST stays LIST when the client sends again before the server has finished
   t.after(() => server.close().closeAllConnections());
   using client = new RawClient(port);
   for (const path of ['a', 'b', 'c', 'd']) {
-    client.send(head('LIST', path));
-    await client.answer();
+    await client.ask('LIST', `/v1/${path}`);
   }
   assert.deepEqual({ methods, parsers }, { methods: ['LIST', 'LIST', 'LIST', 'LIST'], parsers: 2 });
 });
@@ -137,8 +128,7 @@ test('a first LIST keeps its connection when it comes before the last response c
 test('a body that begins like a request stays a body', async () => {
   await using edge = await openEdge();
   using client = new RawClient(edge.port);
-  client.send(head('LIST', 'first'));
-  await client.answer();
+  await client.ask('LIST', '/v1/first');
   const body = JSON.stringify({ a: 'LIST /v1/x' });
   const part = body.indexOf('LIST');
   client.send(head('POST', 'second', body), body.slice(0, part));
@@ -151,21 +141,17 @@ test('a body that begins like a request stays a body', async () => {
 test('the stand-in method is refused from clients', async () => {
   await using edge = await openEdge();
   using client = new RawClient(edge.port);
-  client.send(head('LINK', 'a'));
-  assert.equal((await client.answer())?.status, 405);
+  assert.equal((await client.ask('LINK'))?.status, 405);
   using other = new RawClient(edge.port);
-  other.send(head('LIST', 'a'));
-  assert.equal((await other.answer())?.status, 200);
-  other.send(head('LINK', 'a'));
-  assert.equal((await other.answer())?.status, 405);
+  assert.equal((await other.ask('LIST'))?.status, 200);
+  assert.equal((await other.ask('LINK'))?.status, 405);
 });
 
 test('other unknown methods are refused as such, and bytes that are no request as malformed', async () => {
   await using edge = await openEdge();
   for (const method of ['LISTS', 'LIS', 'BREW', 'get', 'SCANS']) {
     using client = new RawClient(edge.port);
-    client.send(head(method, 'a'));
-    const answer = await client.answer();
+    const answer = await client.ask(method);
     assert.deepEqual([answer?.status, answer?.body], [405, '{"errors":[]}\n'], method);
   }
   using client = new RawClient(edge.port);
@@ -176,31 +162,22 @@ test('other unknown methods are refused as such, and bytes that are no request a
 test('closing the listener ends connections that sent LIST', async () => {
   const edge = await openEdge();
   using client = new RawClient(edge.port);
-  client.send(head('LIST', 'a'));
-  await client.answer();
+  await client.ask('LIST');
   await edge[Symbol.asyncDispose]();
   await client.ended();
 });
 
 test('LIST works over TLS', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'holdfast-list-'));
-  try {
-    const files = await generateDevCertificates(folder, [], { crypto: nodeCrypto(), clock: systemClock() });
-    await using edge = await openEdge({
-      settings: { tls_cert_file: files.certFile, tls_key_file: files.keyFile },
-    });
-    using client = new RawClient(edge.port, { ca: readFileSync(files.caFile, 'utf8') });
-    for (const path of ['a', 'b']) {
-      client.send(head('LIST', path));
-      assert.equal((await client.answer())?.status, 200);
-    }
-    assert.deepEqual(
-      edge.requests.map((request) => request.operation),
-      ['list', 'list'],
-    );
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
+  using files = await testCertificates();
+  await using edge = await openEdge({ settings: files.settings });
+  using client = new RawClient(edge.port, { ca: files.ca });
+  for (const path of ['a', 'b']) {
+    assert.equal((await client.ask('LIST', `/v1/${path}`))?.status, 200);
   }
+  assert.deepEqual(
+    edge.requests.map((request) => request.operation),
+    ['list', 'list'],
+  );
 });
 
 test("every listener that Node's HTTP server puts on a connection is known by its name", () => {

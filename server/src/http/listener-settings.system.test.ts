@@ -5,17 +5,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ConnectionOptions, connect } from 'node:tls';
-import { parseConfig } from '../config/load.ts';
-import { ConnectionPool } from './connection-pool.ts';
-import { openListener } from './listener.ts';
-import { type TestCertificates, testCertificates } from './testing/certificates.ts';
-import { exchange, listenerConfig, openEdge, RawClient } from './testing/edge.ts';
+import { testCertificates } from './testing/certificates.ts';
+import { exchange, listenerConfig, openEdge, openUnixListener, RawClient } from './testing/edge.ts';
 
 const POLL_MS = 10;
-
-function tlsOf({ certFile, keyFile }: TestCertificates) {
-  return { tls_cert_file: certFile, tls_key_file: keyFile };
-}
 
 function shakesHands(port: number, options: ConnectionOptions): Promise<boolean> {
   return new Promise((resolve) => {
@@ -30,9 +23,9 @@ function shakesHands(port: number, options: ConnectionOptions): Promise<boolean>
 test('tls_auto_reload serves a renewed certificate once its key is there too', async () => {
   using files = await testCertificates();
   using renewed = await testCertificates();
-  const config = listenerConfig({ ...tlsOf(files), tls_auto_reload: true, tls_auto_reload_interval: '1m' });
+  const config = listenerConfig({ ...files.settings, tls_auto_reload: true, tls_auto_reload_interval: '1m' });
   assert.equal(config.tls?.reloadMs, 60_000);
-  await using edge = await openEdge({ settings: tlsOf(files) });
+  await using edge = await openEdge({ settings: files.settings });
   edge.listener.reload({ ...config, tls: { ...config.tls, reloadMs: POLL_MS } });
   const replace = async (file: 'certFile' | 'keyFile', logged: string) => {
     rmSync(files[file]);
@@ -56,9 +49,9 @@ test('tls_key_exchange_preferences offers only the named key exchanges, also aft
     SecP384r1MLKEM1024: 'SecP384r1MLKEM1024',
     MLKEM1024: 'MLKEM1024',
   };
-  await using edge = await openEdge({ settings: tlsOf(files) });
+  await using edge = await openEdge({ settings: files.settings });
   for (const [name, wanted] of Object.entries(exchanges)) {
-    edge.listener.reload(listenerConfig({ ...tlsOf(files), tls_key_exchange_preferences: [name] }));
+    edge.listener.reload(listenerConfig({ ...files.settings, tls_key_exchange_preferences: [name] }));
     const taken = [];
     for (const ecdhCurve of Object.values(exchanges))
       if (await shakesHands(edge.port, { ca: files.ca, ecdhCurve })) taken.push(ecdhCurve);
@@ -98,20 +91,8 @@ test('http_idle_timeout ends an idle connection, and http_write_timeout one that
 test('socket_user and socket_group own a unix socket', async () => {
   using files = await testCertificates();
   const address = join(files.folder, 'api.sock');
-  const source = {
-    storage: { inmem: {} },
-    listener: { unix: { address, socket_user: '4711', socket_group: '4712' } },
-  };
-  const [config] = parseConfig([{ file: 'c.json', text: JSON.stringify(source) }], {}).listeners;
-  assert.ok(config);
   await using edge = await openEdge();
-  const { log, clock } = edge.env;
-  const listener = await openListener(config, {
-    front: edge.front,
-    log,
-    clock,
-    pool: new ConnectionPool(10, log, clock),
-  });
+  const listener = await openUnixListener(edge, { address, socket_user: '4711', socket_group: '4712' });
   const { uid, gid } = statSync(address);
   await listener.close(0);
   assert.deepEqual([uid, gid], [4711, 4712]);

@@ -4,18 +4,17 @@ import { DatabaseUnreachable } from '@holdfast/core/model/ha/state';
 import { type Site, Sites } from '@holdfast/core/testing/sites';
 import { systemEnv } from '../testing/system-env.ts';
 import { exchange, openEdge } from './testing/edge.ts';
-import { clusterMaterial, type Lead, openNode } from './testing/nodes.ts';
+import { clusterMaterial, openPair } from './testing/nodes.ts';
 
 test("a cluster that does not serve ends the client's connection, and keeps those between its nodes", async () => {
   const env = systemEnv();
   const writeLease = { secondaries: 1, ttlMs: 60_000, stopsReads: true };
   const { sites, a, b } = await Sites.pair({ writeLease }, new Sites(env));
-  const material = await clusterMaterial();
-  const lead: Lead = { active: undefined };
   let asked = a;
-  await using active = await openNode(lead, material, { handle: (request) => asked.vault.handle(request) });
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(await clusterMaterial(), {
+    active: { handle: (request) => asked.vault.handle(request) },
+  });
+  const { active, standby } = pair;
   const check = async (site: Site, expected: RegExp) => {
     asked = site;
     for (const { edge } of [active, standby]) {

@@ -12,7 +12,7 @@ const ALWAYS = { proxy_protocol_behavior: 'use_always' };
 /** Authorizes no address of this machine. */
 const ELSEWHERE = { proxy_protocol_authorized_addrs: '192.0.2.0/24' };
 
-type Ask = { readonly method?: string; readonly ca?: string; readonly body?: string };
+type Ask = { readonly method?: string; readonly ca?: string | undefined; readonly body?: string };
 
 /** Sends `header`, then a request. Gives its status, or that the connection was cut. */
 function ask(port: number, header: string | Buffer, { method = 'GET', ca, body }: Ask = {}) {
@@ -39,26 +39,24 @@ function clientOf({ requests }: Edge): string {
 
 test('the client of a proxied connection is the one that its header names, with TLS and without', async () => {
   using files = await testCertificates();
-  const tls = { tls_cert_file: files.certFile, tls_key_file: files.keyFile };
   for (const [settings, ca] of [
     [{}, undefined],
-    [tls, files.ca],
+    [files.settings, files.ca],
   ] as const) {
     await using edge = await openEdge({ settings: { ...settings, ...ALWAYS } });
-    const more = { ...(ca !== undefined && { ca }) };
     for (const header of [LINE, BINARY]) {
       for (const asked of [
         {},
         { method: 'LIST' },
         { method: 'PUT', body: `{"a":"${'b'.repeat(100_000)}"}` },
       ]) {
-        assert.equal(await ask(edge.port, header, { ...more, ...asked }), 200);
+        assert.equal(await ask(edge.port, header, { ca, ...asked }), 200);
         assert.equal(clientOf(edge), '198.51.100.1 50010');
       }
     }
-    assert.equal(await ask(edge.port, '', more), 200);
+    assert.equal(await ask(edge.port, '', { ca }), 200);
     assert.match(clientOf(edge), /^127\.0\.0\.1 /, 'a client without a proxy is itself');
-    assert.equal(await ask(edge.port, 'PROXY UNKNOWN\r\n', more), 200);
+    assert.equal(await ask(edge.port, 'PROXY UNKNOWN\r\n', { ca }), 200);
     assert.match(clientOf(edge), /^127\.0\.0\.1 /, 'so is a proxy that speaks for itself');
   }
 });
@@ -101,8 +99,7 @@ test('a header may come in pieces; a malformed one, or half of one, ends its con
     slow.write(piece);
     assert.equal(await ask(edge.port, 'PROXY TCP4 nobody\r\n'), 'cut');
   }
-  slow.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
-  assert.equal((await slow.answer())?.status, 200);
+  assert.equal((await slow.ask())?.status, 200);
   assert.equal(clientOf(edge), '198.51.100.1 50010');
   half.socket.end();
   await half.ended();

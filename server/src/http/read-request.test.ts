@@ -11,9 +11,10 @@ import { readRequest, takesBody } from './read-request.ts';
 type Given = {
   readonly headers?: Readonly<Record<string, readonly string[]>>;
   readonly body?: string;
+  readonly listener?: Request['listener'];
 };
 
-function read(method: string, target: string, given: Given = {}): Request {
+function read(method: string, target: string, given: Given = {}, { entropy } = testEnv()): Request {
   const incoming = {
     method,
     ...readTarget(target),
@@ -21,9 +22,9 @@ function read(method: string, target: string, given: Given = {}): Request {
     body: utf8(given.body ?? ''),
     remoteAddress: '192.0.2.1',
     remotePort: 4711,
-    listener: { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
+    listener: given.listener ?? { statusEndpointsDisabled: false, unauthenticatedMetrics: false },
   };
-  return runSync(readRequest(incoming, testEnv().entropy));
+  return runSync(readRequest(incoming, entropy));
 }
 
 function refusal(method: string, target: string, given: Given = {}): [number, ...string[]] {
@@ -233,17 +234,9 @@ test('numbers of secrets are kept as they were written, declared numbers are num
 });
 
 test('each request has an id of its own', () => {
-  const entropy = testEnv().entropy;
-  const incoming = {
-    method: 'GET',
-    ...readTarget('/v1/a'),
-    headers: {},
-    body: new Uint8Array(0),
-    remoteAddress: '192.0.2.1',
-    remotePort: 1,
-    listener: { statusEndpointsDisabled: true, unauthenticatedMetrics: true },
-  };
-  const [a, b] = [runSync(readRequest(incoming, entropy)), runSync(readRequest(incoming, entropy))];
+  const env = testEnv();
+  const listener = { statusEndpointsDisabled: true, unauthenticatedMetrics: true };
+  const [a, b] = [read('GET', '/v1/a', { listener }, env), read('GET', '/v1/a', {}, env)];
   assert.match(a.id, /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/);
   assert.notEqual(a.id, b.id);
   assert.deepEqual(a.listener, { statusEndpointsDisabled: true, unauthenticatedMetrics: true });

@@ -1,20 +1,26 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { chmodSync, copyFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { type ClientRequest, type IncomingMessage, request as plainRequest } from 'node:http';
 import { Agent, type RequestOptions, request } from 'node:https';
 import { connect as connectTcp } from 'node:net';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { after, test } from 'node:test';
 import { connect, TLSSocket } from 'node:tls';
 import { certify, chainPem } from '@holdfast/core/base/x509/testing/authority';
 import type { TlsConfig } from '../config/tls-settings.ts';
-import { ConnectionPool } from './connection-pool.ts';
 import { testCertificates } from './testing/certificates.ts';
-import { listenerConfig, openEdge, RawClient } from './testing/edge.ts';
+import { listenerConfig, openEdge, openUnixListener, RawClient } from './testing/edge.ts';
 import { loadTls } from './tls.ts';
 
-function settings(files: { certFile: string; keyFile: string }): Readonly<Record<string, unknown>> {
-  return { tls_cert_file: files.certFile, tls_key_file: files.keyFile };
+/** For the tests that change no file. */
+const files = await testCertificates();
+const { ca } = files;
+after(() => files[Symbol.dispose]());
+
+function openTlsEdge(settings: Readonly<Record<string, unknown>> = {}) {
+  return openEdge({ settings: { ...files.settings, ...settings } });
 }
 
 function tlsConfig(files: { certFile: string; keyFile: string }, more: Partial<TlsConfig> = {}): TlsConfig {
@@ -43,18 +49,15 @@ function handshake(port: number, options: Parameters<typeof connect>[1]): Promis
 }
 
 test('requests over TLS are served, with Strict-Transport-Security', async () => {
-  using files = await testCertificates();
-  await using edge = await openEdge({ settings: settings(files) });
-  using client = new RawClient(edge.port, { ca: files.ca });
-  client.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
-  const got = await client.answer();
+  await using edge = await openTlsEdge();
+  using client = new RawClient(edge.port, { ca });
+  const got = await client.ask();
   assert.equal(got?.status, 200);
   assert.equal(got?.headers['strict-transport-security'], 'max-age=31536000; includeSubDomains');
 });
 
 test('plain HTTP to a TLS port gets an explanation', async () => {
-  using files = await testCertificates();
-  await using edge = await openEdge({ settings: settings(files) });
+  await using edge = await openTlsEdge();
   for (const line of ['GET /v1/sys/health HTTP/1.1', 'PUT /v1/a HTTP/1.1', 'POST /v1/a HTTP/1.1']) {
     using client = new RawClient(edge.port);
     client.write(`${line}\r\nHost: localhost\r\n\r\n`);
@@ -68,9 +71,7 @@ test('plain HTTP to a TLS port gets an explanation', async () => {
 });
 
 test('only TLS 1.2 and 1.3 with forward secrecy are supported', async () => {
-  using files = await testCertificates();
-  await using edge = await openEdge({ settings: settings(files) });
-  const { ca } = files;
+  await using edge = await openTlsEdge();
   assert.match(await handshake(edge.port, { ca }), /^TLSv1\.3 /);
   assert.match(await handshake(edge.port, { ca, maxVersion: 'TLSv1.2' }), /^TLSv1\.2 ECDHE-ECDSA-/);
   const old = {
@@ -89,35 +90,25 @@ test('only TLS 1.2 and 1.3 with forward secrecy are supported', async () => {
 });
 
 test('tls_min_version, tls_max_version and tls_cipher_suites narrow what is offered', async () => {
-  using files = await testCertificates();
-  const { ca } = files;
-  await using only13 = await openEdge({ settings: { ...settings(files), tls_min_version: 'tls13' } });
+  await using only13 = await openTlsEdge({ tls_min_version: 'tls13' });
   assert.match(
     await handshake(only13.port, { ca, maxVersion: 'TLSv1.2' }),
     /protocol version|unsupported protocol/i,
   );
-  await using only12 = await openEdge({
-    settings: {
-      ...settings(files),
-      tls_max_version: 'tls12',
-      tls_cipher_suites: ['TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305'],
-    },
+  await using only12 = await openTlsEdge({
+    tls_max_version: 'tls12',
+    tls_cipher_suites: ['TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305'],
   });
   assert.equal(await handshake(only12.port, { ca }), 'TLSv1.2 ECDHE-ECDSA-CHACHA20-POLY1305');
 });
 
 test('a client certificate is asked for and checked when the listener says so', async () => {
-  using files = await testCertificates();
   using others = await testCertificates();
-  await using edge = await openEdge({
-    settings: {
-      ...settings(files),
-      tls_require_and_verify_client_cert: true,
-      tls_client_ca_file: files.caFile,
-      tls_max_version: 'tls12',
-    },
+  await using edge = await openTlsEdge({
+    tls_require_and_verify_client_cert: true,
+    tls_client_ca_file: files.caFile,
+    tls_max_version: 'tls12',
   });
-  const { ca } = files;
   const { options: own } = loadTls(tlsConfig(files), Date.now());
   const { options: foreign } = loadTls(tlsConfig(others), Date.now());
   const with12 = { ca, maxVersion: 'TLSv1.2' as const };
@@ -130,27 +121,21 @@ test('a client certificate is asked for and checked when the listener says so', 
   const serial = BigInt(`0x${new X509Certificate(readFileSync(files.certFile)).serialNumber}`).toString();
   for (const method of ['GET', 'LIST']) {
     using client = new RawClient(edge.port, { ca, cert: own.cert, key: own.key });
-    client.send([`${method} /v1/a HTTP/1.1`, 'Host: localhost', '']);
-    assert.equal((await client.answer())?.status, 200);
+    assert.equal((await client.ask(method))?.status, 200);
     assert.equal(edge.requests.at(-1)?.clientCertificateSerial, serial, method);
     assert.ok(edge.requests.at(-1)?.clientCertificates?.length, method);
   }
 });
 
 test('a client certificate is decoded once for each connection', async (t) => {
-  using files = await testCertificates();
-  await using edge = await openEdge({
-    settings: {
-      ...settings(files),
-      tls_require_and_verify_client_cert: true,
-      tls_client_ca_file: files.caFile,
-    },
+  await using edge = await openTlsEdge({
+    tls_require_and_verify_client_cert: true,
+    tls_client_ca_file: files.caFile,
   });
   const { cert, key } = loadTls(tlsConfig(files), Date.now()).options;
-  using client = new RawClient(edge.port, { ca: files.ca, cert, key });
+  using client = new RawClient(edge.port, { ca, cert, key });
   const serial = async () => {
-    client.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
-    await client.answer();
+    await client.ask();
     return edge.requests.at(-1)?.clientCertificateSerial ?? assert.fail();
   };
   const first = await serial();
@@ -158,33 +143,30 @@ test('a client certificate is decoded once for each connection', async (t) => {
   assert.deepEqual([await serial(), decode.mock.callCount()], [first, 0]);
 });
 
+async function responseTo(sent: ClientRequest): Promise<IncomingMessage> {
+  const [response] = await once(sent.end(), 'response');
+  return response.resume();
+}
+
 /** How many certificates the handler saw of one request. */
 async function shownAt(
   edge: Awaited<ReturnType<typeof openEdge>>,
   options: RequestOptions,
 ): Promise<{ readonly shown: number | undefined; readonly resumed: boolean }> {
-  const resumed = await new Promise<boolean>((resolve, reject) => {
-    const sent = request({ port: edge.port, host: 'localhost', path: '/v1/a', ...options }, (response) => {
-      const { socket } = response;
-      response.resume();
-      response.once('end', () =>
-        resolve('isSessionReused' in socket && (socket as TLSSocket).isSessionReused()),
-      );
-    });
-    sent.once('error', reject).end();
-  });
+  const sent = request({ port: edge.port, host: 'localhost', path: '/v1/a', ...options });
+  const { socket } = await responseTo(sent);
+  const resumed = socket instanceof TLSSocket && socket.isSessionReused();
+  await once(sent, 'close');
   return { shown: edge.requests.at(-1)?.clientCertificates?.length, resumed };
 }
 
 test('clients may present a certificate with its chain, also when they reconnect', async () => {
-  using files = await testCertificates();
   const [root, middle] = await Promise.all([
     certify('CN=root', { authority: {} }),
     certify('CN=middle', { authority: {} }),
   ]);
   const leaf = await certify('CN=leaf', { issuer: middle });
-  await using edge = await openEdge({ settings: settings(files) });
-  const { ca } = files;
+  await using edge = await openTlsEdge();
   const own = { cert: chainPem(leaf, middle), key: leaf.keyPem };
   assert.equal((await shownAt(edge, { ca })).shown, 0);
   for (const maxVersion of ['TLSv1.3', 'TLSv1.2'] as const) {
@@ -199,58 +181,47 @@ test('clients may present a certificate with its chain, also when they reconnect
   assert.equal((await shownAt(edge, { ca, cert: root.pem, key: root.keyPem })).shown, 1);
   using client = new RawClient(edge.port, { ca, ...own });
   for (const method of ['GET', 'LIST', 'GET']) {
-    client.send([`${method} /v1/a HTTP/1.1`, 'Host: localhost', '']);
-    assert.equal((await client.answer())?.status, 200);
+    assert.equal((await client.ask(method))?.status, 200);
     assert.equal(edge.requests.at(-1)?.clientCertificates?.length, 2, method);
   }
-  await using closed = await openEdge({ settings: { ...settings(files), tls_disable_client_certs: true } });
+  await using closed = await openTlsEdge({ tls_disable_client_certs: true });
   assert.equal((await shownAt(closed, { ca, ...own })).shown, 0);
 });
 
 const plainBytes = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 
 test('a reload serves the new certificate to new connections and keeps the old ones', async () => {
-  using files = await testCertificates();
+  using own = await testCertificates();
   using renewed = await testCertificates();
-  const config = settings(files);
+  const config = own.settings;
   await using edge = await openEdge({ settings: config });
-  using old = new RawClient(edge.port, { ca: files.ca });
-  old.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
-  assert.equal((await old.answer())?.status, 200);
-  for (const [from, to] of [
-    [renewed.certFile, files.certFile],
-    [renewed.keyFile, files.keyFile],
-  ] as const) {
-    rmSync(to);
-    copyFileSync(from, to);
-  }
+  using old = new RawClient(edge.port, { ca: own.ca });
+  assert.equal((await old.ask())?.status, 200);
+  own.renewFrom(renewed);
   edge.listener.reload(listenerConfig(config));
   assert.match(await handshake(edge.port, { ca: renewed.ca }), /^TLSv1\.3 /);
-  assert.match(await handshake(edge.port, { ca: files.ca }), /certificate/);
-  old.send(['GET /v1/b HTTP/1.1', 'Host: localhost', '']);
-  assert.equal((await old.answer())?.status, 200);
+  assert.match(await handshake(edge.port, { ca: own.ca }), /certificate/);
+  assert.equal((await old.ask('GET', '/v1/b'))?.status, 200);
 });
 
 test('a reload with broken files changes nothing', async () => {
-  using files = await testCertificates();
-  const config = settings(files);
+  using own = await testCertificates();
+  const config = own.settings;
   await using edge = await openEdge({ settings: config });
-  rmSync(files.certFile);
-  writeFileSync(files.certFile, 'not a certificate');
+  rmSync(own.certFile);
+  writeFileSync(own.certFile, 'not a certificate');
   assert.throws(() => edge.listener.reload(listenerConfig(config)), /contains no PEM certificate/);
-  assert.match(await handshake(edge.port, { ca: files.ca }), /^TLSv1\.3 /);
+  assert.match(await handshake(edge.port, { ca: own.ca }), /^TLSv1\.3 /);
 });
 
 test('a reload changes response headers', async () => {
   await using edge = await openEdge();
   edge.listener.reload(listenerConfig({ custom_response_headers: { default: { 'X-A': ['new'] } } }));
   using client = new RawClient(edge.port);
-  client.send(['GET /v1/a HTTP/1.1', 'Host: x', '']);
-  assert.equal((await client.answer())?.headers['x-a'], 'new');
+  assert.equal((await client.ask())?.headers['x-a'], 'new');
 });
 
 test('each broken file stops the start with a message that names it', async () => {
-  using files = await testCertificates();
   using others = await testCertificates();
   const broken = join(files.folder, 'broken.pem');
   const encrypted = join(files.folder, 'encrypted.pem');
@@ -281,65 +252,42 @@ test('each broken file stops the start with a message that names it', async () =
 });
 
 test('a key file with loose permissions and an expiring certificate get a warning', async () => {
-  using files = await testCertificates();
-  const { warnings } = loadTls(tlsConfig(files), Date.now());
+  using own = await testCertificates();
+  const { warnings } = loadTls(tlsConfig(own), Date.now());
   assert.deepEqual(warnings, []);
-  chmodSync(files.keyFile, 0o644);
-  assert.deepEqual(loadTls(tlsConfig(files), Date.now()).warnings, [
-    `private key ${files.keyFile} can be read by every user of this machine: chmod 600 it`,
+  chmodSync(own.keyFile, 0o644);
+  assert.deepEqual(loadTls(tlsConfig(own), Date.now()).warnings, [
+    `private key ${own.keyFile} can be read by every user of this machine: chmod 600 it`,
   ]);
-  chmodSync(files.keyFile, 0o600);
+  chmodSync(own.keyFile, 0o600);
   const year = 365 * 86_400_000;
-  assert.match(loadTls(tlsConfig(files), Date.now() + year - 86_400_000).warnings.join(), /expires at/);
-  assert.match(loadTls(tlsConfig(files), Date.now() + year + 86_400_000).warnings.join(), /expired at/);
+  assert.match(loadTls(tlsConfig(own), Date.now() + year - 86_400_000).warnings.join(), /expires at/);
+  assert.match(loadTls(tlsConfig(own), Date.now() + year + 86_400_000).warnings.join(), /expired at/);
 });
 
 test('closing a listener ends connections that are still in their handshake', async () => {
-  using files = await testCertificates();
-  const edge = await openEdge({ settings: settings(files) });
-  const { connect: connectPlain } = await import('node:net');
-  const silent = connectPlain(edge.port, '127.0.0.1');
+  const edge = await openTlsEdge();
+  const silent = connectTcp(edge.port, '127.0.0.1');
   const ended = new Promise<void>((resolve) => silent.once('close', () => resolve()));
   silent.on('error', () => undefined);
   silent.resume();
-  await new Promise<void>((resolve) => silent.once('connect', () => resolve()));
+  await once(silent, 'connect');
   // A request on another connection shows that the server took the silent one before it.
-  using client = new RawClient(edge.port, { ca: files.ca });
-  client.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
-  assert.equal((await client.answer())?.status, 200);
+  using client = new RawClient(edge.port, { ca });
+  assert.equal((await client.ask())?.status, 200);
   await edge.listener.close(60_000);
   await ended;
 });
 
 test('a unix socket serves the same API with its own permissions, and replaces a stale one', async () => {
-  using files = await testCertificates();
   const path = join(files.folder, 'api.sock');
-  const { parseConfig } = await import('../config/load.ts');
-  const { openListener } = await import('./listener.ts');
-  const source = {
-    storage: { inmem: {} },
-    listener: { unix: { address: path, socket_mode: '600', tls_disable: true } },
-  };
-  const [config] = parseConfig([{ file: 't', text: JSON.stringify(source) }], {}).listeners;
-  assert.ok(config);
   await using edge = await openEdge();
-  const { log, clock } = edge.env;
-  const deps = { front: edge.front, log, clock, pool: new ConnectionPool(10, log, clock) };
-  const first = await openListener(config, deps);
+  const listen = () => openUnixListener(edge, { address: path, socket_mode: '600', tls_disable: true });
+  const first = await listen();
   assert.equal(statSync(path).mode & 0o777, 0o600);
-  const ask = () =>
-    new Promise<number>((resolve, reject) => {
-      import('node:http').then(({ request: plain }) =>
-        plain({ socketPath: path, path: '/v1/a' }, (response) => {
-          response.resume();
-          resolve(response.statusCode ?? 0);
-        })
-          .once('error', reject)
-          .end(),
-      );
-    });
+  const ask = async () => (await responseTo(plainRequest({ socketPath: path, path: '/v1/a' }))).statusCode;
   assert.equal(await ask(), 200);
-  const second = await openListener(config, deps);
+  const second = await listen();
   assert.equal(await ask(), 200);
   await first.close(0);
   await second.close(0);
@@ -354,22 +302,13 @@ test('an address that is taken stops the start with its name', async () => {
 });
 
 test("Node's keep-alive clients work with it", async () => {
-  using files = await testCertificates();
-  await using edge = await openEdge({ settings: settings(files) });
-  const status = await new Promise<number>((resolve, reject) => {
-    request({ port: edge.port, host: 'localhost', path: '/v1/a', ca: files.ca }, (response) => {
-      response.resume();
-      resolve(response.statusCode ?? 0);
-    })
-      .once('error', reject)
-      .end();
-  });
-  assert.equal(status, 200);
+  await using edge = await openTlsEdge();
+  const response = await responseTo(request({ port: edge.port, host: 'localhost', path: '/v1/a', ca }));
+  assert.equal(response.statusCode, 200);
 });
 
 test('a connection that does not finish its handshake in time is ended, whatever it sent', async () => {
-  using files = await testCertificates();
-  await using edge = await openEdge({ settings: settings(files), handshakeMsMax: 20 });
+  await using edge = await openEdge({ settings: files.settings, handshakeMsMax: 20 });
   const silent = Buffer.alloc(0);
   const begun = Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00, 0x01]);
   for (const sent of [silent, begun, Buffer.from('GET / HTTP/1.1\r\n\r\n')]) {
@@ -383,7 +322,6 @@ test('a connection that does not finish its handshake in time is ended, whatever
 });
 
 test('a DER certificate is refused with how to convert it to PEM', async () => {
-  using files = await testCertificates();
   const der = join(files.folder, 'cert.der');
   writeFileSync(der, new X509Certificate(readFileSync(files.certFile)).raw);
   for (const named of [{ certFile: der }, { clientCaFile: der }]) {
@@ -395,26 +333,22 @@ test('a DER certificate is refused with how to convert it to PEM', async () => {
 });
 
 test('an intermediate in tls_client_ca_file admits its own clients, and no others of its root', async () => {
-  using files = await testCertificates();
   const until = Date.now() + 86_400_000;
   const root = await certify('CN=root', { authority: {}, until });
   const intermediate = await certify('CN=intermediate', { issuer: root, authority: {}, until });
   const tls_client_ca_file = join(files.folder, 'clients.pem');
   writeFileSync(tls_client_ca_file, intermediate.pem);
-  await using edge = await openEdge({
-    settings: { ...settings(files), tls_require_and_verify_client_cert: true, tls_client_ca_file },
-  });
+  await using edge = await openTlsEdge({ tls_require_and_verify_client_cert: true, tls_client_ca_file });
   for (const [issuer, status] of [
     [intermediate, 200],
     [root, undefined],
   ] as const) {
     const user = await certify('CN=user', { issuer, until });
     using client = new RawClient(edge.port, {
-      ca: files.ca,
+      ca,
       cert: `${user.pem}\n${issuer.pem}`,
       key: user.keyPem,
     });
-    client.send(['GET /v1/a HTTP/1.1', 'Host: localhost', '']);
-    assert.equal((await client.answer())?.status, status);
+    assert.equal((await client.ask())?.status, status);
   }
 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
-import { Refusal } from '@holdfast/core/base/refusal';
+import { isRefusal } from '@holdfast/core/base/testing/refusal';
 import type { HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
 import { systemEnv } from '../testing/system-env.ts';
 import { STATUS_PAGE_FILES, statusPage } from './status-page.ts';
@@ -12,8 +12,8 @@ import { exchange, openEdge } from './testing/edge.ts';
 import { createUi, type Ui } from './ui.ts';
 import { holdUiFiles, packUiFiles, withManual } from './ui-files.ts';
 
-function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: Ui } & Disposable {
-  const folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
+function builtUi(custom: Readonly<Record<string, string>> = {}): Ui {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-ui-'));
   mkdirSync(join(folder.path, 'assets'));
   writeFileSync(join(folder.path, 'index.html'), '<!doctype html><title>app</title>');
   writeFileSync(join(folder.path, 'assets', 'app.js'), 'void 0;');
@@ -30,44 +30,35 @@ function builtUi(custom: Readonly<Record<string, string>> = {}): { readonly ui: 
   assert.ok(files);
   const index = files.get('index.html');
   assert.ok(index);
-  return {
-    ui: createUi(
-      files,
-      async () => index,
-      () => custom,
-      async () => ['https://dublin:8200/', 'https://*', 'https://a; script-src *', ''],
-    ),
-    [Symbol.dispose]: () => folder.remove(),
-  };
+  return createUi(
+    files,
+    async () => index,
+    () => custom,
+    async () => ['https://dublin:8200/', 'https://*', 'https://a; script-src *', ''],
+  );
 }
 
-async function ask(
-  ui: Ui,
+const ui = builtUi();
+
+function ask(
   path: string,
-  method = 'GET',
   headers: Readonly<Record<string, string>> = {},
-): Promise<HttpResult | number> {
-  try {
-    return await ui.answer(path, method, headers);
-  } catch (error) {
-    if (error instanceof Refusal) return error.status;
-    throw error;
-  }
+  method = 'GET',
+): Promise<HttpResult> {
+  return ui.answer(path, method, headers);
 }
 
 test('only the login page of an OIDC provider leaves a popup its opener', async () => {
-  using built = builtUi();
   for (const [path, policy] of [
     ['/ui/vault/identity/oidc/provider/default/authorize', 'unsafe-none'],
     ['/ui/oidc/providers/show/authorize', 'same-origin'],
   ] as const) {
-    const answer = await ask(built.ui, path);
-    assert.equal(typeof answer === 'object' && answer.headers['cross-origin-opener-policy'], policy);
+    const answer = await ask(path);
+    assert.equal(answer.headers['cross-origin-opener-policy'], policy);
   }
 });
 
 test('files are served with their type, and every route of the application is its page', async () => {
-  using built = builtUi();
   for (const [path, headers, type, body] of [
     ['/ui/', {}, 'text/html; charset=utf-8', '<!doctype html><title>app</title>'],
     ['/ui/index.html', {}, 'text/html; charset=utf-8', '<!doctype html><title>app</title>'],
@@ -82,8 +73,7 @@ test('files are served with their type, and every route of the application is it
       '<!doctype html><title>app</title>',
     ],
   ] as const) {
-    const answer = await ask(built.ui, path, 'GET', headers);
-    assert.ok(typeof answer === 'object', path);
+    const answer = await ask(path, headers);
     assert.deepEqual(
       [answer.status, answer.headers['content-type'], text(answer.body)],
       [200, type, body],
@@ -93,26 +83,21 @@ test('files are served with their type, and every route of the application is it
 });
 
 test('anything but a file or page is 404, and only GET and HEAD are served', async () => {
-  using built = builtUi();
-  assert.equal(await ask(built.ui, '/ui/assets/old.js', 'GET', { accept: '*/*' }), 404);
-  assert.equal(await ask(built.ui, '/favicon.ico'), 404);
-  assert.equal(await ask(built.ui, '/ui/', 'POST'), 405);
+  await assert.rejects(ask('/ui/assets/old.js', { accept: '*/*' }), isRefusal(404));
+  await assert.rejects(ask('/favicon.ico'), isRefusal(404));
+  await assert.rejects(ask('/ui/', {}, 'POST'), isRefusal(405));
 });
 
 test('the root leads to the interface with 307', async () => {
-  using built = builtUi();
   for (const path of ['/', '/ui']) {
-    const answer = await ask(built.ui, path);
-    assert.ok(typeof answer === 'object');
+    const answer = await ask(path);
     assert.deepEqual([answer.status, answer.headers['location']], [307, '/ui/']);
   }
 });
 
 test('every response forbids third-party scripts, framing and MIME sniffing', async () => {
-  using built = builtUi();
   for (const path of ['/', '/ui/', '/ui/assets/app.js', '/ui/route']) {
-    const answer = await ask(built.ui, path);
-    assert.ok(typeof answer === 'object');
+    const answer = await ask(path);
     const policy = answer.headers['content-security-policy'] ?? '';
     for (const rule of [
       "default-src 'none'",
@@ -134,22 +119,17 @@ test('every response forbids third-party scripts, framing and MIME sniffing', as
 });
 
 test('a file that did not change is not sent again', async () => {
-  using built = builtUi();
-  const first = await ask(built.ui, '/ui/assets/app.js');
-  assert.ok(typeof first === 'object');
+  const first = await ask('/ui/assets/app.js');
   const etag = first.headers['etag'] ?? '';
   assert.match(etag, /^"[\w-]{22}"$/);
-  const again = await ask(built.ui, '/ui/assets/app.js', 'GET', { 'if-none-match': `"other", W/${etag}` });
-  assert.ok(typeof again === 'object');
+  const again = await ask('/ui/assets/app.js', { 'if-none-match': `"other", W/${etag}` });
   assert.deepEqual([again.status, again.body.length], [304, 0]);
-  const page = await ask(built.ui, '/ui/', 'GET');
-  assert.ok(typeof page === 'object');
+  const page = await ask('/ui/');
   assert.equal(page.headers['cache-control'], 'no-cache');
   assert.match(page.headers['etag'] ?? '', /^"/);
 });
 
 test('precompressed files are sent in the best encoding that the browser accepts', async () => {
-  using built = builtUi();
   const tags = new Set<string>();
   for (const [accepted, coding, body] of [
     ['gzip, deflate, br', 'br', 'as brotli'],
@@ -160,53 +140,50 @@ test('precompressed files are sent in the best encoding that the browser accepts
     ['deflate', undefined, 'plain'],
     ['', undefined, 'plain'],
   ] as const) {
-    const answer = await ask(built.ui, '/ui/assets/page-Ab3_-9xZ.js', 'GET', { 'accept-encoding': accepted });
-    assert.ok(typeof answer === 'object');
+    const answer = await ask('/ui/assets/page-Ab3_-9xZ.js', { 'accept-encoding': accepted });
     assert.deepEqual([answer.headers['content-encoding'], text(answer.body)], [coding, body], accepted);
     assert.equal(answer.headers['content-type'], 'text/javascript; charset=utf-8');
     assert.equal(answer.headers['vary'], 'Accept-Encoding');
     tags.add(answer.headers['etag'] ?? '');
-    const again = await ask(built.ui, '/ui/assets/page-Ab3_-9xZ.js', 'GET', {
+    const again = await ask('/ui/assets/page-Ab3_-9xZ.js', {
       'accept-encoding': accepted,
       'if-none-match': answer.headers['etag'] ?? '',
     });
-    assert.ok(typeof again === 'object');
     assert.deepEqual([again.status, again.headers['content-encoding']], [304, undefined]);
   }
   assert.equal(tags.size, 3, 'each form has a tag of its own');
-  assert.equal(await ask(built.ui, '/ui/assets/page-Ab3_-9xZ.js.br', 'GET', { accept: '*/*' }), 404);
+  await assert.rejects(ask('/ui/assets/page-Ab3_-9xZ.js.br', { accept: '*/*' }), isRefusal(404));
 });
 
 test('only files with a content hash in their name are cached without revalidation', async () => {
-  using built = builtUi();
   for (const [path, kept] of [
     ['/ui/assets/page-Ab3_-9xZ.js', 'public, max-age=31536000, immutable'],
     ['/ui/assets/app.js', 'no-cache'],
     ['/ui/secret.unknown', 'no-cache'],
     ['/ui/replication', 'no-cache'],
   ] as const) {
-    const answer = await ask(built.ui, path);
-    assert.ok(typeof answer === 'object');
+    const answer = await ask(path);
     assert.equal(answer.headers['cache-control'], kept, path);
   }
 });
 
 test('headers that operators set win over ours, and cannot change what the body is', async () => {
-  using built = builtUi({ 'x-frame-options': 'SAMEORIGIN', 'x-team': 'red', 'content-type': 'text/plain' });
+  const customized = builtUi({
+    'x-frame-options': 'SAMEORIGIN',
+    'x-team': 'red',
+    'content-type': 'text/plain',
+  });
   for (const path of ['/ui/', '/ui/assets/app.css', '/ui/route', '/']) {
-    const answer = await ask(built.ui, path);
-    assert.ok(typeof answer === 'object');
+    const answer = await customized.answer(path, 'GET', {});
     assert.equal(answer.headers['x-frame-options'], 'SAMEORIGIN', path);
     assert.equal(answer.headers['x-team'], 'red', path);
   }
-  const style = await ask(built.ui, '/ui/assets/app.css');
-  assert.ok(typeof style === 'object');
+  const style = await customized.answer('/ui/assets/app.css', 'GET', {});
   assert.equal(style.headers['content-type'], 'text/css; charset=utf-8');
 });
 
 test('no path leaves the folder', async () => {
-  using built = builtUi();
-  await using edge = await openEdge({ front: { ui: built.ui } });
+  await using edge = await openEdge({ front: { ui } });
   for (const path of ['/ui/..%2f..%2fetc/passwd', '/ui/%2e%2e/secret']) {
     assert.equal((await exchange(edge.port, 'GET', path))?.status, 400, path);
   }
@@ -256,11 +233,8 @@ test('without a build the page shows the state, and escapes all input', async ()
 });
 
 test('only the lookout may connect to peers, and only to one path of a plain address', async () => {
-  using built = builtUi();
   const sources = async (path: string) =>
-    /connect-src ([^;]*)/.exec(
-      (await built.ui.answer(path, 'GET', {})).headers['content-security-policy'] ?? '',
-    )?.[1];
+    /connect-src ([^;]*)/.exec((await ask(path)).headers['content-security-policy'] ?? '')?.[1];
   assert.equal(await sources('/ui/lookout.js'), 'https://dublin:8200/v1/sys/replication/dr/serving/');
   assert.equal(await sources('/ui/'), "'self'");
 });
@@ -290,7 +264,7 @@ test('the manual has real pages, needs nothing of the interface, and outlasts an
     );
     assert.match(answer.headers['content-security-policy'] ?? '', /default-src 'none'/);
   }
-  assert.equal(await ask(ui, '/ui/manual/', 'POST'), 405);
+  await assert.rejects(ui.answer('/ui/manual/', 'POST', {}), isRefusal(405));
 });
 
 test('the manual is not read before it is opened', () => {
@@ -303,8 +277,7 @@ test('the manual is not read before it is opened', () => {
 });
 
 test('a server without the manual says where to find it', async () => {
-  using built = builtUi();
-  await assert.rejects(built.ui.answer('/ui/manual/', 'GET', {}), /this build has no manual/);
+  await assert.rejects(ask('/ui/manual/'), /this build has no manual/);
   await using edge = await openEdge({ front: { ui: undefined } });
   for (const [path, wanted] of [
     ['/ui/manual/runbook.html', /ui = true.*web\/dist\/manual/],

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { after, before, test } from 'node:test';
-import { utf8 } from '@holdfast/core/base/bytes';
+import { after, test } from 'node:test';
 import { movedToRaft } from '@holdfast/core/storage/ledger/layout/generations';
 import type { Head } from '@holdfast/core/storage/ledger/ledger';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { write } from '@holdfast/core/storage/ledger/testing/world';
 import { ROOT } from '../../../tools/layers.ts';
 import { needEtcd } from '../../../tools/need.ts';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { RAFT_DEFAULTS } from '../config/raft-stanza.ts';
 import type { StorageConfig } from '../config/storage-stanza.ts';
 import { findEtcd } from '../raft/member/find-etcd.ts';
@@ -20,16 +20,9 @@ import { databaseConfig, PostgresqlServer } from '../storage/testing/postgresql-
 import { systemEnv } from '../testing/system-env.ts';
 import { migrate } from './migrate.ts';
 
-let server: PostgresqlServer;
-let folder: string;
-before(async () => {
-  server = await PostgresqlServer.start();
-  folder = mkdtempSync(join(tmpdir(), 'holdfast-migrate-'));
-});
-after(async () => {
-  await server[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true });
-});
+const server = await PostgresqlServer.start();
+after(() => server[Symbol.asyncDispose]());
+const folder = scratchFolder({ after }, 'holdfast-migrate-');
 
 type Opened = Exclude<StorageConfig, { kind: 'etcd' }>;
 
@@ -46,12 +39,8 @@ async function serve(storage: Opened, entries: number): Promise<Head> {
   const env = systemEnv();
   const engine = await openStorage(storage, { log: env.log });
   const ledger = await openLedger(engine, await engine.acquire(), env);
-  for (let i = 0; i < entries; i++) {
-    const tx = ledger.begin();
-    tx.put(`shared/${i}`, utf8(`value ${i}`));
-    tx.put('own/role', utf8(String(i)));
-    await ledger.commit(tx);
-  }
+  for (let i = 0; i < entries; i++)
+    await write(ledger, { [`shared/${i}`]: `value ${i}`, 'own/role': String(i) });
   const head = ledger.head();
   assert.deepEqual((await ledger.verify()).corrupted, []);
   assert.deepEqual(
@@ -63,18 +52,17 @@ async function serve(storage: Opened, entries: number): Promise<Head> {
   return head;
 }
 
-function run(text: string, changes: { readonly reset?: boolean } = {}): ReturnType<typeof migrate> {
+function run(text: string): ReturnType<typeof migrate> {
   const configPath = join(folder, 'migrate.hcl');
   writeFileSync(configPath, text);
-  const options = {
+  return migrate({
+    configPath,
     start: '',
     reset: false,
     maxParallel: 10,
     logLevel: 'error',
     environment: {},
-    ...changes,
-  };
-  return migrate({ configPath, ...options });
+  });
 }
 
 const raft = (side: string, name: string) =>
@@ -137,15 +125,13 @@ test('the data of a stopped Raft member goes to a folder', async (t) => {
   await node.found();
   const engine = openEtcdEngine(node.member.client, { type: 'raft' });
   const ledger = await openLedger(engine, await engine.acquire(), env);
-  const tx = ledger.begin();
-  tx.put('shared/k', utf8('value'));
-  await ledger.commit(tx);
+  await write(ledger, { 'shared/k': 'value' });
   const head = ledger.head();
   await ledger.close();
   await node.stop();
   renameSync(dirname(node.folder), join(folder, 'member'));
   const own = await openStorage(embedded('member'), env);
-  await own.commit([movedToRaft((message) => env.crypto.sha256(message))], await own.acquire());
+  await own.commit([movedToRaft(env.crypto.sha256)], await own.acquire());
   const text = `${raft('source', 'member')}${raft('destination', 'lone')}`;
   await assert.rejects(run(text), /in use by another process/).finally(() => own.close());
   await run(text);

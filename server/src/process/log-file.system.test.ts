@@ -17,10 +17,14 @@ import { test } from 'node:test';
 import { systemEnv } from '../testing/system-env.ts';
 import { openLogFile } from './log-file.ts';
 
+function opened(path: string, rotateBytes = 0, maxFiles = 0) {
+  return openLogFile({ path, rotateBytes, rotateMs: 0, maxFiles, clock: systemEnv().clock });
+}
+
 test('a log file is for its owner only, grows, and is reopened after it was moved away', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const path = join(folder.path, 'new', 'server.log');
-  const file = openLogFile({ path, rotateBytes: 0, rotateMs: 0, maxFiles: 0, clock: systemEnv().clock });
+  const file = opened(path);
   file.write('one');
   assert.equal(statSync(path).mode & 0o777, 0o600);
   renameSync(path, `${path}.1`);
@@ -34,13 +38,7 @@ test('a log file is for its owner only, grows, and is reopened after it was move
 
 test('a log path that ends with a slash is a folder', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
-  const file = openLogFile({
-    path: `${folder.path}/`,
-    rotateBytes: 0,
-    rotateMs: 0,
-    maxFiles: 0,
-    clock: systemEnv().clock,
-  });
+  const file = opened(`${folder.path}/`);
   file.close();
   assert.ok(existsSync(join(folder.path, 'vault.log')));
 });
@@ -68,7 +66,7 @@ test('a log file is rotated by size and by age, and old ones are deleted', () =>
 test('a line longer than the whole limit still is one line of one file', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const path = join(folder.path, 'a.log');
-  const file = openLogFile({ path, rotateBytes: 10, rotateMs: 0, maxFiles: -1, clock: systemEnv().clock });
+  const file = opened(path, 10, -1);
   file.write('a line of more than ten bytes');
   file.write('b');
   file.close();
@@ -79,7 +77,7 @@ test('a line longer than the whole limit still is one line of one file', () => {
 test('a mandatory line is in the file, or its writer gets an error', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const path = join(folder.path, 'a.log');
-  const file = openLogFile({ path, rotateBytes: 0, rotateMs: 0, maxFiles: 0, clock: systemEnv().clock });
+  const file = opened(path);
   await file.mustWrite('one');
   file.close();
   await assert.rejects(file.mustWrite('two'), /closed/);
@@ -90,7 +88,7 @@ test('a rotation that cannot be done loses no line, and touches no file of other
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const logs = join(folder.path, 'logs');
   const path = join(logs, 'a.log');
-  const file = openLogFile({ path, rotateBytes: 10, rotateMs: 0, maxFiles: 0, clock: systemEnv().clock });
+  const file = opened(path, 10);
   file.write('123456789');
   // The name that the rotation would move is gone.
   renameSync(path, `${path}.moved`);
@@ -107,7 +105,7 @@ test('a rotation that cannot be done loses no line, and touches no file of other
 test('a rotation that could not open the next file is completed later', (t) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'holdfast-log-'));
   const path = join(folder.path, 'a.log');
-  const file = openLogFile({ path, rotateBytes: 10, rotateMs: 0, maxFiles: 0, clock: systemEnv().clock });
+  const file = opened(path, 10);
   file.write('123456789');
   const opening = t.mock.method(fs, 'openSync', () => assert.fail('EMFILE'));
   syncBuiltinESMExports();

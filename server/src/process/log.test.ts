@@ -20,6 +20,14 @@ function memorySink(): LogSink & { readonly lines: string[] } {
   return { lines, write, mustWrite: async (line) => write(line) };
 }
 
+function openLog(level: LogEntry['level']) {
+  const { clock } = testEnv();
+  const sink = memorySink();
+  return { clock, sink, log: createLog({ level, format: 'standard', clock, sinks: [sink] }) };
+}
+
+const withoutTime = (line: string) => line.slice(25);
+
 test('standard lines look as Vault prints them', () => {
   for (const [entry, line] of [
     [{}, '2024-01-02T03:04:05.006Z [INFO]  core: vault is unsealed'],
@@ -96,9 +104,7 @@ test('names of levels and formats are read with their aliases', () => {
 });
 
 test('lines below the level are dropped, and the level can change while running', () => {
-  const { clock } = testEnv();
-  const sink = memorySink();
-  const log = createLog({ level: 'warn', format: 'standard', clock, sinks: [sink] });
+  const { sink, log } = openLog('warn');
   const core = log.named('core');
   core.write('info', 'one');
   core.write('warn', 'two');
@@ -107,16 +113,11 @@ test('lines below the level are dropped, and the level can change while running'
   log.setLevel('error');
   core.write('warn', 'four');
   assert.equal(log.level(), 'error');
-  assert.deepEqual(
-    sink.lines.map((line) => line.slice(25)),
-    ['[WARN]  core: two', '[TRACE] core.seal: three'],
-  );
+  assert.deepEqual(sink.lines.map(withoutTime), ['[WARN]  core: two', '[TRACE] core.seal: three']);
 });
 
 test('each subsystem has a level of its own when one is set, until all get another', () => {
-  const { clock } = testEnv();
-  const sink = memorySink();
-  const log = createLog({ level: 'warn', format: 'standard', clock, sinks: [sink] });
+  const { sink, log } = openLog('warn');
   const core = log.named('core');
   const link = log.named('replication').named('link');
   assert.deepEqual(log.levels(), { core: 'warn', replication: 'warn', 'replication.link': 'warn' });
@@ -128,10 +129,7 @@ test('each subsystem has a level of its own when one is set, until all get anoth
   log.setLevel('error');
   core.write('warn', 'three');
   assert.deepEqual(log.levels(), { core: 'error', replication: 'error', 'replication.link': 'error' });
-  assert.deepEqual(
-    sink.lines.map((line) => line.slice(25)),
-    ['[DEBUG] core: one'],
-  );
+  assert.deepEqual(sink.lines.map(withoutTime), ['[DEBUG] core: one']);
 });
 
 test('a mandatory line needs one sink, regardless of the level and the gate', async () => {
@@ -140,10 +138,7 @@ test('a mandatory line needs one sink, regardless of the level and the gate', as
   const full: LogSink = { write: () => undefined, mustWrite: () => Promise.reject(new Error('disk full')) };
   const log = (...sinks: LogSink[]) => createLog({ level: 'error', format: 'standard', clock, sinks });
   await log(full, gatedSink(sink)).mustWrite('audit', 'info', 'one', { path: 'sys/seal' });
-  assert.deepEqual(
-    sink.lines.map((line) => line.slice(25)),
-    ['[INFO]  audit: one: path=sys/seal'],
-  );
+  assert.deepEqual(sink.lines.map(withoutTime), ['[INFO]  audit: one: path=sys/seal']);
   await assert.rejects(log(full).mustWrite('audit', 'info', 'two'));
 });
 
@@ -186,8 +181,7 @@ test('lines that are not read are eventually dropped, and counted', async () => 
 });
 
 test('lines can be watched at a level and in a form of their own', () => {
-  const sink = memorySink();
-  const log = createLog({ level: 'warn', format: 'standard', clock: testEnv().clock, sinks: [sink] });
+  const { sink, log } = openLog('warn');
   const seen: Record<'standard' | 'json', string[]> = { standard: [], json: [] };
   const core = log.named('core');
   const unwatch = log.watch('debug', 'standard', (line) => void seen.standard.push(line));
@@ -197,10 +191,7 @@ test('lines can be watched at a level and in a form of their own', () => {
   core.write('error', 'three');
   unwatch();
   core.write('error', 'four');
-  assert.deepEqual(
-    seen.standard.map((line) => line.replace(/^\S+ /, '')),
-    ['[DEBUG] core: two', '[ERROR] core: three'],
-  );
+  assert.deepEqual(seen.standard.map(withoutTime), ['[DEBUG] core: two', '[ERROR] core: three']);
   assert.deepEqual(
     seen.json.map((line) => JSON.parse(line)['@message']),
     ['three', 'four'],
@@ -218,9 +209,7 @@ test('a long message or field is cut off', () => {
 });
 
 test('a warning that repeats is throttled, says so, and hides no other', async () => {
-  const { clock } = testEnv();
-  const sink = memorySink();
-  const log = createLog({ level: 'info', format: 'standard', clock, sinks: [sink] });
+  const { clock, sink, log } = openLog('info');
   for (let i = 0; i < 50_000; i++) log.write('warn', 'a login failed', { i });
   const { length } = sink.lines;
   assert.ok(sink.lines.join('').length < REPEATS_LENGTH_MAX + 200);

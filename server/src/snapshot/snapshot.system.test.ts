@@ -56,7 +56,7 @@ for (const layout of LAYOUTS)
     const env = systemEnv();
     const engine = await openStore(layout, env);
     const staged = await (await openLedger(engine, await engine.acquire(), env)).stage();
-    const sha256 = (message: Uint8Array) => env.crypto.sha256(message);
+    const { sha256 } = env.crypto;
     const opened = await openSnapshot(pieces(SAMPLE), (state) => readState(staged, sha256, state));
     assert.deepEqual([opened.meta.Index, opened.taken.head.index], [208, 208]);
     assert.deepEqual(

@@ -2,13 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { it } from 'node:test';
 import { text } from '@holdfast/core/base/bytes';
 import { openLedger } from '@holdfast/core/storage/ledger/open';
+import { scratchFolder } from '../../../tools/scratch-folder.ts';
 import { systemEnv } from '../testing/system-env.ts';
 import { openEmbeddedStore } from './embedded.ts';
 
@@ -39,9 +38,8 @@ async function check(path: string, acknowledged: readonly number[]): Promise<num
   return index;
 }
 
-it('a process killed at any moment loses no acknowledged write and leaves no part of one', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-kill-'));
-  const path = join(folder, 'data');
+it('a process killed at any moment loses no acknowledged write and leaves no part of one', async (t) => {
+  const path = join(scratchFolder(t, 'holdfast-kill-'), 'data');
   const acknowledged: number[] = [];
   let index = 0;
   for (let round = 1; round <= 4; round++) {
@@ -59,12 +57,10 @@ it('a process killed at any moment loses no acknowledged write and leaves no par
     assert.ok(after >= index + enough, 'it went on where it was');
     index = after;
   }
-  await rm(folder, { recursive: true });
 });
 
-it('on a full disk the writer stops permanently, and its acknowledged writes are stored', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-full-'));
-  const path = join(folder, 'data');
+it('on a full disk the writer stops permanently, and its acknowledged writes are stored', async (t) => {
+  const path = join(scratchFolder(t, 'holdfast-full-'), 'data');
   // A file size limit simulates the full disk. The signal that it raises is ignored.
   const command = `trap '' XFSZ; ulimit -f 512; exec "$0" "$1" "$2"`;
   const child = spawn('/bin/bash', ['-c', command, process.execPath, WRITER, path], {
@@ -86,5 +82,4 @@ it('on a full disk the writer stops permanently, and its acknowledged writes are
   );
   assert.equal(rest.length, 9);
   await check(path, acknowledged);
-  await rm(folder, { recursive: true });
 });

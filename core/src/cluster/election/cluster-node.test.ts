@@ -4,6 +4,8 @@ import { NODE_ECHO_MS, STEP_DOWN_MS } from '../../base/limits.ts';
 import type { Node } from '../../testing/several-nodes.ts';
 import { SeveralNodes } from '../../testing/several-nodes.ts';
 
+const serves = ({ vault }: Node) => vault.forwardedBy?.() !== undefined;
+
 async function cluster(count = 3) {
   const nodes = new SeveralNodes();
   await nodes.begin(count);
@@ -51,9 +53,7 @@ test('another node takes over from one that died, with everything that was ackno
   const { nodes, active, others, put, get } = await cluster();
   for (let i = 0; i < 20; i++) await put(active, `k${i}`, `${i}`);
   active.pause();
-  const took = await nodes.until('another is active', () =>
-    others.some((node) => node.vault.forwardedBy?.() !== undefined),
-  );
+  const took = await nodes.until('another is active', () => others.some(serves));
   assert.ok(took <= 2000, `${took} ms`);
   for (let i = 0; i < 20; i++) assert.equal(await get(others[0], `k${i}`), `${i}`);
   await put(others[1], 'later', '1');
@@ -67,9 +67,7 @@ test('a node that was paused serves no stale data', async () => {
   // No cache knows this key, so the read is paused halfway.
   const read = nodes.ask(active, 'read', 'cubbyhole/unread');
   const write = nodes.ask(active, 'update', 'cubbyhole/k', { value: 'never' });
-  await nodes.until('another is active', () =>
-    others.some((node) => node.vault.forwardedBy?.() !== undefined),
-  );
+  await nodes.until('another is active', () => others.some(serves));
   await put(others[0], 'k', 'new');
   const cached = nodes.ask(active, 'read', 'cubbyhole/k');
   active.resume();
@@ -85,11 +83,9 @@ test('a node partitioned from the storage steps down, and returns as a standby',
   const { nodes, active, others, put, get } = await cluster();
   await put(active, 'k', 'old');
   nodes.leases.cut.add(active.name);
-  await nodes.until('another is active', () =>
-    others.some((node) => node.vault.forwardedBy?.() !== undefined),
-  );
+  await nodes.until('another is active', () => others.some(serves));
   await put(others[0], 'k', 'new');
-  assert.ok(active.vault.forwardedBy?.() === undefined);
+  assert.ok(!serves(active));
   nodes.leases.cut.clear();
   assert.equal(await get(active, 'k'), 'new');
   assert.equal(active.state, 'standby');

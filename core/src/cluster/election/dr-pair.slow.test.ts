@@ -100,14 +100,38 @@ async function inSync(primary: SeveralNodes, secondary: SeveralNodes): Promise<n
   });
 }
 
+async function linkedPair(options?: Parameters<typeof pair>[0]) {
+  const made = await pair(options);
+  const { a, b } = made;
+  await order(a, 'primary/enable');
+  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
+  await inSync(a, b);
+  return made;
+}
+
+async function newDrToken(cluster: SeveralNodes): Promise<string> {
+  const write = (path: string, body: Json) =>
+    cluster.settle(cluster.call(standby(cluster), 'update', path, body));
+  await write('sys/policies/acl/dr', { policy: DR_POLICY });
+  const { json } = await write('auth/token/create-orphan', { type: 'batch', policies: ['dr'], ttl: '8h' });
+  return (json['auth'] as { client_token: string }).client_token;
+}
+
+const replaced = (cluster: SeveralNodes, node: Node) =>
+  cluster.until('another node is active', () => ![node, undefined].includes(cluster.active()));
+
+/** Pauses the active node until another has taken over, and returns it, still paused. */
+async function replaceActive(cluster: SeveralNodes): Promise<Node> {
+  const first = cluster.active() as Node;
+  first.pause();
+  await replaced(cluster, first);
+  return first;
+}
+
 test('links follow the active node on both sides, and any node accepts DR commands', async () => {
   const { a, b } = await pair();
   await order(a, 'primary/enable');
-  await a.settle(a.call(standby(a), 'update', 'sys/policies/acl/dr', { policy: DR_POLICY }));
-  const made = await a.settle(
-    a.call(standby(a), 'update', 'auth/token/create-orphan', { type: 'batch', policies: ['dr'], ttl: '8h' }),
-  );
-  const drToken = (made.json['auth'] as { client_token: string }).client_token;
+  const drToken = await newDrToken(a);
   await put(a, 'k', '1');
   await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
   await inSync(a, b);
@@ -125,22 +149,12 @@ test('links follow the active node on both sides, and any node accepts DR comman
     assert.deepEqual([health.status, health.json['standby']], [472, true]);
   }
 
-  const first = a.active() as Node;
-  first.pause();
-  await a.until(
-    'another node of the primary is active',
-    () => a.active() !== undefined && a.active() !== first,
-  );
+  const first = await replaceActive(a);
   await put(a, 'k', '2');
   await inSync(a, b);
   first.resume();
 
-  const follower = b.active() as Node;
-  follower.pause();
-  await b.until(
-    'another node of the secondary is active',
-    () => b.active() !== undefined && b.active() !== follower,
-  );
+  const follower = await replaceActive(b);
   await put(a, 'k', '3');
   await inSync(a, b);
   follower.resume();
@@ -162,11 +176,7 @@ test('links follow the active node on both sides, and any node accepts DR comman
 test('the standby nodes of a fenced cluster fail health checks, as its active node does', async () => {
   const { a, b } = await pair();
   await order(a, 'primary/enable');
-  await a.settle(a.call(standby(a), 'update', 'sys/policies/acl/dr', { policy: DR_POLICY }));
-  const made = await a.settle(
-    a.call(standby(a), 'update', 'auth/token/create-orphan', { type: 'batch', policies: ['dr'], ttl: '8h' }),
-  );
-  const drToken = (made.json['auth'] as { client_token: string }).client_token;
+  const drToken = await newDrToken(a);
   await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
   await inSync(a, b);
   const promoted = b.call(
@@ -200,10 +210,7 @@ function allUnderKeyOf(cluster: SeveralNodes, other: Node | undefined): Promise<
 }
 
 test('the standby nodes of a new secondary with an auto seal unseal themselves under the new root key', async () => {
-  const { a, b } = await pair({ autoSeals: true });
-  await order(a, 'primary/enable');
-  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
-  await inSync(a, b);
+  const { a, b } = await linkedPair({ autoSeals: true });
   const begun = b.env.clock.monotonic();
   await allUnderKeyOf(b, a.active());
   assert.ok(b.env.clock.monotonic() - begun < SEAL_RETRY_MS / 2, 'they do not wait for the next retry');
@@ -212,10 +219,7 @@ test('the standby nodes of a new secondary with an auto seal unseal themselves u
 });
 
 test('the nodes of a secondary stay unsealed when its active node stops at the commit of a new root key', async () => {
-  const { a, b } = await pair();
-  await order(a, 'primary/enable');
-  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
-  await inSync(a, b);
+  const { a, b } = await linkedPair();
   const first = b.active() ?? assert.fail();
   const others = b.nodes.filter((node) => node !== first);
   await b.until('the others are sealed', () => others.every((node) => node.state === 'sealed'));
@@ -262,10 +266,7 @@ test('every node unseals itself after the forced restore of another cluster with
 
 async function armedPair() {
   const witness = new MemoryWitness();
-  const { a, b, network, ...routes } = await pair({ autoSeals: true, witness });
-  await order(a, 'primary/enable');
-  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
-  await inSync(a, b);
+  const { a, b, network, ...routes } = await linkedPair({ autoSeals: true, witness });
   b.token = a.token;
   await assert.rejects(order(a, 'auto-failover', { mode: 'on', ttl: '2s', delay: '3s' }), /leader election/);
   await order(a, 'auto-failover', { mode: 'on', ttl: '4s', delay: '6s', max_loss: 0 });
@@ -281,13 +282,6 @@ async function armedPair() {
   };
   await armed();
   return { a, b, network, witness, armed, staysSecondary, ...routes };
-}
-
-async function replaceActive(cluster: SeveralNodes): Promise<Node> {
-  const first = cluster.active() as Node;
-  first.pause();
-  await cluster.until('another node is active', () => ![first, undefined].includes(cluster.active()));
-  return first;
 }
 
 test('elections cause no automatic failover, a shutdown does, and the new primary outlasts its own election', async () => {
@@ -366,10 +360,7 @@ test('without the witness, the secondary leaves a silent leader in time to grant
 });
 
 test('a node passes standbyok through a step-down and an unseal only in the primary', async () => {
-  const { a, b } = await pair({ autoSeals: true });
-  await order(a, 'primary/enable');
-  await order(b, 'secondary/enable', { token: await secondaryToken(a, 'b') });
-  await inSync(a, b);
+  const { a, b } = await linkedPair({ autoSeals: true });
   const health = async (cluster: SeveralNodes, node: Node) =>
     (await cluster.ask(node, 'read', 'sys/health', {}, '', { query: { standbyok: ['true'] } })).status;
 
@@ -416,8 +407,11 @@ async function routedPair() {
   return { ...made, first: a.active() as Node };
 }
 
-const replaced = (cluster: SeveralNodes, node: Node) =>
-  cluster.until('another node is active', () => ![node, undefined].includes(cluster.active()));
+const leaseHeld = (cluster: SeveralNodes) =>
+  cluster.until(
+    'the lease is held',
+    () => cluster.active()?.vault.core.replication.guard.lease()?.state === 'held',
+  );
 
 test('an active node without routes out of its site hands over to the node that has them, within its write lease', async () => {
   const { a, b, first, isolate } = await routedPair();
@@ -450,10 +444,7 @@ test('a witness that no node reaches moves no role, unless a standby node reache
   assert.deepEqual(first.vault.core.fitness?.causes(), ['witness', 'secondary']);
   apis.areOpen = true;
   await replaced(a, first);
-  await a.until(
-    'the lease is held',
-    () => a.active()?.vault.core.replication.guard.lease()?.state === 'held',
-  );
+  await leaseHeld(a);
   witness.link = 'up';
   await a.env.clock.advance(10_000);
   assert.equal(b.active()?.name, ofB.name);
@@ -478,10 +469,7 @@ test('without the witness, the active node of a DR secondary hands over to one t
   assert.deepEqual(first.vault.core.fitness?.causes(), ['witness', 'primary']);
   apis.areOpen = true;
   await replaced(b, first);
-  await a.until(
-    'the lease is held',
-    () => a.active()?.vault.core.replication.guard.lease()?.state === 'held',
-  );
+  await leaseHeld(a);
 });
 
 test('an active node whose commits hang hands over, and its site stays the primary', async () => {

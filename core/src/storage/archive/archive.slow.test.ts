@@ -7,13 +7,14 @@ import { LAYOUT_PAIRS, LAYOUTS, type Layout, openStore } from '../../testing/sto
 import type { StorageEngine } from '../engine/engine.ts';
 import type { Ledger } from '../ledger/ledger.ts';
 import { openLedger } from '../ledger/open.ts';
+import { wrapped, write } from '../ledger/testing/world.ts';
 import { encodeMessages as joined, type Message, messagesIn } from './message.ts';
 import { readState } from './read.ts';
 import { sumOfPiece } from './scan-check.ts';
 import { writeState } from './write.ts';
 
 const env = testEnv('archive');
-const sha256 = (message: Bytes) => env.crypto.sha256(message);
+const { sha256 } = env.crypto;
 const OWN = [{ key: 'own/role', value: utf8('a role') }];
 
 async function newLedger(layout: Layout = 'rows'): Promise<Ledger> {
@@ -21,12 +22,7 @@ async function newLedger(layout: Layout = 'rows'): Promise<Ledger> {
   return openLedger(engine, await engine.acquire(), env);
 }
 
-async function put(ledger: Ledger, key: string, value: string | undefined): Promise<void> {
-  const transaction = ledger.begin();
-  if (value === undefined) transaction.delete(key);
-  else transaction.put(key, utf8(value));
-  await ledger.commit(transaction);
-}
+const put = (ledger: Ledger, key: string, value: string | undefined) => write(ledger, { [key]: value });
 
 /** Opens an epoch, then writes `count` entries. */
 async function filled(count: number, layout?: Layout): Promise<Ledger> {
@@ -174,14 +170,9 @@ async function exposed(
 ) {
   const engine = await openStore(layout, env);
   const fence = await engine.acquire();
-  const watched: StorageEngine = {
-    type: engine.type,
+  const watched = wrapped(engine, {
     folders: engine.folders,
     limits: { ...engine.limits, rangeEntriesMax: 16 },
-    get: (key) => engine.get(key),
-    acquire: () => engine.acquire(),
-    commit: (...input) => engine.commit(...input),
-    close: () => engine.close(),
     async range(range) {
       if (!range.from.includes('/data/shared/')) return engine.range(range);
       let rows: Awaited<ReturnType<StorageEngine['range']>> = [];
@@ -190,7 +181,7 @@ async function exposed(
       });
       return rows;
     },
-  };
+  });
   const store = (key: string, value: string | undefined) =>
     engine.commit([{ key: `g/1/data/${key}`, value: value === undefined ? undefined : utf8(value) }], fence);
   return { ledger: await openLedger(watched, fence, env), store };
@@ -218,14 +209,14 @@ for (const layout of LAYOUTS)
 for (const [from, to] of LAYOUT_PAIRS)
   test(`commits continue while a page is read, and the snapshot is exact whichever value the page has (${from} to ${to})`, async () => {
     let writes = 0;
-    const write = async () => {
+    const writeSome = async () => {
       for (const end = writes + 20; writes < end; writes++)
         await put(ledger, `shared/k/${(writes * 37) % 101}`, writes % 4 === 0 ? undefined : `${writes}`);
     };
     const { ledger } = await exposed(from, async (read) => {
-      await write();
+      await writeSome();
       await read();
-      await write();
+      await writeSome();
     });
     for (let i = 0; i < 80; i++) await put(ledger, `shared/k/${i}`, i % 7 === 0 ? '' : 'first');
     const { staged } = await restored(await saved(ledger), to);

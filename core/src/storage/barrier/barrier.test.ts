@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Bytes, text, toHex, utf8 } from '../../base/bytes.ts';
+import { text, toHex, utf8 } from '../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../base/limits.ts';
 import { Fault, Refusal } from '../../base/refusal.ts';
-import { testEnv, untilIdle } from '../../base/testing/env.ts';
+import { type TestEnv, testEnv, untilIdle } from '../../base/testing/env.ts';
 import { isRefusal } from '../../base/testing/refusal.ts';
 import { prefixEnd, type StorageEngine } from '../engine/engine.ts';
-import { MemoryDisk } from '../engine/memory.ts';
-import { heldEngine, open, wrapped } from '../ledger/testing/world.ts';
+import { MemoryDisk, memoryEngine } from '../engine/memory.ts';
+import { heldEngine, type Opened, open, wrapped, write } from '../ledger/testing/world.ts';
 import { decodeRecord } from '../ledger/wal/record.ts';
 import { createBarrier } from './aes-gcm-barrier.ts';
 import { type BarrierControl, KEYRING_KEY, SEAL_CONFIG_KEY } from './barrier.ts';
@@ -35,6 +35,42 @@ const get = (store: Store, key: string) =>
     return value && text(value);
   });
 
+/** Another barrier over `ledger`, as after a restart or on another node. */
+async function unsealedOver({ ledger, env }: Pick<Opened, 'ledger' | 'env'>): Promise<BarrierControl> {
+  const barrier = createBarrier(ledger, env);
+  await barrier.unseal(ROOT_KEY);
+  return barrier;
+}
+
+/** Returns a list that collects, in hex, every random value of `length` bytes that `env` draws from now on. */
+function drawnFrom({ entropy }: TestEnv, length: number): readonly string[] {
+  const drawn: string[] = [];
+  const { bytes } = entropy;
+  entropy.bytes = (asked) => {
+    const made = bytes(asked);
+    if (asked === length) drawn.push(toHex(made));
+    return made;
+  };
+  return drawn;
+}
+
+/** Like `unsealed`. After `hold`, a read of the engine returns its result only when the returned function is called. */
+async function withSlowReads() {
+  let held: PromiseWithResolvers<void> | undefined;
+  const made = await unsealed((engine) =>
+    wrapped(engine, { get: (key) => engine.get(key).finally(() => held?.promise) }),
+  );
+  const hold = () => {
+    held = Promise.withResolvers();
+    return held.resolve;
+  };
+  return { ...made, hold };
+}
+
+const increment = (store: Store) =>
+  store.transact(async (tx) =>
+    tx.put('shared/n', utf8(String(Number(text((await tx.get('shared/n')) ?? utf8('0'))) + 1))),
+  );
 const isSealed = isRefusal(503, 'Vault is sealed');
 
 /** Returns everything on the disk and in the WAL as one string, to search for plaintext. */
@@ -177,9 +213,7 @@ describe('a sealed barrier', () => {
   });
 
   it('rotates nothing for a transaction that was under way when it was sealed, and says why', async () => {
-    const { ledger, env } = await unsealed();
-    const barrier = createBarrier(ledger, env);
-    await barrier.unseal(ROOT_KEY);
+    const barrier = await unsealedOver(await unsealed());
     await assert.rejects(
       barrier.transact(async (tx) => {
         barrier.seal();
@@ -193,22 +227,14 @@ describe('a sealed barrier', () => {
 describe('what is stored', () => {
   it('shows no plaintext, no root key and no data key', async () => {
     const { barrier, disk, env } = await unsealed();
-    const drawn: Bytes[] = [];
-    const { bytes } = env.entropy;
-    Object.assign(env.entropy, {
-      bytes: (length: number) => {
-        const made = bytes(length);
-        if (length === 32) drawn.push(made.slice());
-        return made;
-      },
-    });
+    const drawn = drawnFrom(env, 32);
     for (const key of ['shared/a', 'local/b', 'own/c']) await put(barrier, key, `canary in ${key}`);
     await barrier.transact((tx) => barrier.rotate(tx));
     await put(barrier, 'shared/d', 'canary again');
     assert.equal(drawn.length, 1);
     const stored = everything(disk);
     assert.ok(!stored.includes('canary'));
-    for (const secret of [ROOT_KEY, ...drawn]) {
+    for (const secret of [ROOT_KEY, ...drawn.map((hex) => Uint8Array.fromHex(hex))]) {
       assert.ok(!stored.includes(new TextDecoder('latin1').decode(secret)));
     }
   });
@@ -219,15 +245,10 @@ describe('what is stored', () => {
     await put(a.barrier, 'shared/a', 'secret of a');
     await put(a.barrier, 'shared/b', 'secret of b');
     const stored = (await a.ledger.begin().get('shared/a')) ?? new Uint8Array();
-    const move = async (ledger: typeof a.ledger, key: string) => {
-      const tx = ledger.begin();
-      tx.put(key, stored);
-      await ledger.commit(tx);
-    };
-    await move(a.ledger, 'shared/b');
+    await write(a.ledger, { 'shared/b': stored });
     await assert.rejects(get(a.barrier, 'shared/b'), Fault);
     assert.equal(await get(a.barrier, 'shared/a'), 'secret of a');
-    await move(b.ledger, 'shared/a');
+    await write(b.ledger, { 'shared/a': stored });
     await assert.rejects(get(b.barrier, 'shared/a'), Fault);
   });
 
@@ -236,11 +257,7 @@ describe('what is stored', () => {
     await put(barrier, 'shared/a', 'secret');
     const stored = (await ledger.begin().get('shared/a')) ?? new Uint8Array();
     for (let at = 0; at < stored.length; at++) {
-      const bad = stored.slice();
-      bad[at] = (bad[at] ?? 0) ^ 1;
-      const tx = ledger.begin();
-      tx.put('shared/a', bad);
-      await ledger.commit(tx);
+      await write(ledger, { 'shared/a': stored.with(at, (stored[at] ?? 0) ^ 1) });
       await assert.rejects(get(barrier, 'shared/a'), (error: unknown) => {
         assert.ok(error instanceof Fault);
         assert.ok(!error.message.includes('secret') && !error.message.includes('shared/a'));
@@ -251,30 +268,18 @@ describe('what is stored', () => {
 
   it('never uses a nonce twice, for the same value, in retries and after a restart', async () => {
     const { barrier, ledger, disk, env } = await unsealed();
-    const nonces = new Set<string>();
+    const nonces = drawnFrom(env, 12);
     const work = async (store: BarrierControl) => {
       for (let i = 0; i < 50; i++) {
         await Promise.all([put(store, 'shared/a', 'same'), put(store, 'local/b', 'same')]);
       }
       for (let i = 0; i < 50; i++) store.cipher.seal(utf8('same'), utf8(''));
     };
-    const { bytes } = env.entropy;
-    Object.assign(env.entropy, {
-      bytes: (length: number) => {
-        const made = bytes(length);
-        if (length === 12) {
-          assert.ok(!nonces.has(toHex(made)), 'a nonce came twice');
-          nonces.add(toHex(made));
-        }
-        return made;
-      },
-    });
     await work(barrier);
     await ledger.close();
-    const again = createBarrier((await open(disk, undefined, env)).ledger, env);
-    await again.unseal(ROOT_KEY);
-    await work(again);
-    assert.ok(nonces.size >= 300);
+    await work(await unsealedOver(await open(disk, undefined, env)));
+    assert.ok(nonces.length >= 300);
+    assert.equal(new Set(nonces).size, nonces.length, 'a nonce came twice');
   });
 
   it('an entry over the limit is refused with 413 and nothing is written', async () => {
@@ -339,14 +344,7 @@ describe('transact', () => {
 
   it('is retried after a conflict until it commits, so that no update is lost', async () => {
     const { barrier } = await unsealed();
-    await Promise.all(
-      Array.from({ length: 150 }, () =>
-        barrier.transact(async (tx) => {
-          const before = await tx.get('shared/n');
-          tx.put('shared/n', utf8(String(Number(before === undefined ? '0' : text(before)) + 1)));
-        }),
-      ),
-    );
+    await Promise.all(Array.from({ length: 150 }, () => increment(barrier)));
     assert.equal(await get(barrier, 'shared/n'), '150');
   });
 
@@ -690,8 +688,7 @@ describe('rotation', () => {
     for (let i = 0; i < 2000; i++) void put(barrier, `shared/${i}`, 'x');
     await ledger.advanced(ledger.head().index + 1999);
     await ledger.close();
-    const again = createBarrier((await open(disk)).ledger, env);
-    await again.unseal(ROOT_KEY);
+    const again = await unsealedOver(await open(disk, undefined, env));
     assert.ok(again.keyStatus().encryptions >= before + 2010);
     await again.transact((tx) => again.rotate(tx));
     assert.ok(again.keyStatus().encryptions < 10, 'a new key begins at the start');
@@ -757,18 +754,8 @@ describe('openEpoch', () => {
     const keyrings: string[] = [];
     for (const seed of ['one', 'two']) {
       const env = testEnv(seed);
-      const side = await open(disk.clone(), undefined, env);
-      const branch = createBarrier(side.ledger, env);
-      await branch.unseal(ROOT_KEY);
-      const drawn: string[] = [];
-      const { bytes } = env.entropy;
-      Object.assign(env.entropy, {
-        bytes: (length: number) => {
-          const made = bytes(length);
-          if (length === 32) drawn.push(toHex(made));
-          return made;
-        },
-      });
+      const branch = await unsealedOver(await open(disk.clone(), undefined, env));
+      const drawn = drawnFrom(env, 32);
       await branch.openEpoch(seed, async () => undefined);
       assert.equal(drawn.length, 1);
       keyrings.push(...drawn);
@@ -783,8 +770,7 @@ describe('a follower', () => {
     await put(primary.barrier, 'shared/a', '1');
     const { ledger, env } = await open();
     await ledger.apply(await primary.ledger.read(1, 1e9));
-    const follower = createBarrier(ledger, env);
-    await follower.unseal(ROOT_KEY);
+    const follower = await unsealedOver({ ledger, env });
     assert.equal(await get(follower, 'shared/a'), '1');
     await primary.barrier.transact((tx) => primary.barrier.rotate(tx));
     await put(primary.barrier, 'shared/b', '2');
@@ -804,13 +790,11 @@ describe('a follower', () => {
     await primary.ledger.close();
     const disk = primary.disk.clone();
     const source = await open(primary.disk);
-    const rotating = createBarrier(source.ledger, source.env);
-    await rotating.unseal(ROOT_KEY);
+    const rotating = await unsealedOver(source);
     await rotating.transact((tx) => rotating.rotate(tx));
     const { ledger } = await open(disk);
     await ledger.apply(await source.ledger.read(ledger.head().index + 1, 1e9));
-    const follower = createBarrier(ledger, testEnv('restarted'));
-    await follower.unseal(ROOT_KEY);
+    const follower = await unsealedOver({ ledger, env: testEnv('restarted') });
     assert.deepEqual([follower.keyStatus().term, follower.keyStatus().encryptions], [2, 0]);
   });
 
@@ -818,32 +802,19 @@ describe('a follower', () => {
     const primary = await unsealed();
     await put(primary.barrier, 'shared/a', '1');
     const { ledger, env } = await open(primary.disk.clone());
-    const follower = createBarrier(ledger, env);
-    await follower.unseal(ROOT_KEY);
+    const follower = await unsealedOver({ ledger, env });
     await primary.barrier.transact((tx) => primary.barrier.rotate(tx));
     await ledger.apply(await primary.ledger.read(ledger.head().index + 1, 1e9));
     await follower.reloadKeyring();
     await put(follower, 'shared/a', '2');
-    const again = createBarrier(ledger, env);
-    await again.unseal(ROOT_KEY);
+    const again = await unsealedOver({ ledger, env });
     assert.equal(again.keyStatus().term, 2);
     assert.ok(again.keyStatus().encryptions >= 1);
   });
 
   it('stays sealed when it is sealed while its keyring is read again', async () => {
-    let hold: Promise<void> | undefined;
-    const { barrier } = await unsealed((engine) =>
-      wrapped(engine, {
-        get: async (key: string) => {
-          await hold;
-          return engine.get(key);
-        },
-      }),
-    );
-    let release: () => void = () => undefined;
-    hold = new Promise((resolve) => {
-      release = resolve;
-    });
+    const { barrier, hold } = await withSlowReads();
+    const release = hold();
     const reload = barrier.reloadKeyring();
     barrier.seal();
     release();
@@ -875,8 +846,7 @@ describe('a follower', () => {
     const branch = async (seed: string) => {
       const env = testEnv(seed);
       const { ledger } = await open(base.disk.clone(), undefined, env);
-      const barrier = createBarrier(ledger, env);
-      await barrier.unseal(ROOT_KEY);
+      const barrier = await unsealedOver({ ledger, env });
       await barrier.openEpoch(seed, async () => undefined);
       await put(barrier, 'own/mine', seed);
       return { ledger, barrier };
@@ -967,29 +937,16 @@ describe('the cache', () => {
     assert.equal(await get(barrier, 'shared/a'), '2');
     await barrier.transact(async (tx) => tx.delete('shared/a'));
     assert.equal(await get(barrier, 'shared/a'), undefined);
-    const other = createBarrier(ledger, testEnv('other'));
-    await other.unseal(ROOT_KEY);
+    const other = await unsealedOver({ ledger, env: testEnv('other') });
     await put(other, 'shared/a', '3');
     assert.equal(await get(barrier, 'shared/a'), '3');
   });
 
   it('does not keep what a slow read found when a commit came in between', async () => {
-    let hold: Promise<void> | undefined;
-    const { barrier } = await unsealed((engine) =>
-      wrapped(engine, {
-        get: async (key: string) => {
-          const found = await engine.get(key);
-          await hold;
-          return found;
-        },
-      }),
-    );
+    const { barrier, hold } = await withSlowReads();
     barrier.setCaching(true);
     await put(barrier, 'shared/a', '1');
-    let release: () => void = () => undefined;
-    hold = new Promise((resolve) => {
-      release = resolve;
-    });
+    const release = hold();
     const slow = get(barrier, 'shared/a');
     await put(barrier, 'shared/a', '2');
     release();
@@ -1002,32 +959,22 @@ describe('the cache', () => {
     barrier.setCaching(true);
     await put(barrier, 'shared/n', '0');
     await get(barrier, 'shared/n');
-    await Promise.all(
-      Array.from({ length: 60 }, () =>
-        barrier.transact(async (tx) => {
-          const before = await tx.get('shared/n');
-          tx.put('shared/n', utf8(String(Number(text(before ?? utf8('0'))) + 1)));
-        }),
-      ),
-    );
+    await Promise.all(Array.from({ length: 60 }, () => increment(barrier)));
     assert.equal(await get(barrier, 'shared/n'), '60');
   });
 
   it('never keeps a value that a commit under way is about to replace', async () => {
-    let held: ReturnType<typeof heldEngine> | undefined;
-    const { barrier } = await unsealed((engine) => {
-      held = heldEngine(engine);
-      return held;
-    });
+    const held = heldEngine(memoryEngine());
+    const { barrier } = await unsealed(() => held);
     barrier.setCaching(true);
     await put(barrier, 'shared/a', '1');
-    held?.hold();
+    held.hold();
     const commit = put(barrier, 'shared/a', '2');
     await untilIdle();
     const during = get(barrier, 'shared/a');
     await untilIdle();
     assert.equal(await during, '1');
-    held?.release();
+    held.release();
     await commit;
     assert.equal(await get(barrier, 'shared/a'), '2');
   });

@@ -4,6 +4,12 @@ import { type Bytes, text, utf8 } from '../../base/bytes.ts';
 import type { Namespace } from '../../base/namespace.ts';
 import { EntryCache } from './entry-cache.ts';
 
+function enabledCache(bytesMax?: number): EntryCache {
+  const cache = new EntryCache(bytesMax);
+  cache.enable(true);
+  return cache;
+}
+
 it('keeps nothing while it is not enabled', () => {
   const cache = new EntryCache();
   cache.set('a', utf8('1'));
@@ -11,8 +17,7 @@ it('keeps nothing while it is not enabled', () => {
 });
 
 it('distinguishes an entry known to be missing from an uncached one', () => {
-  const cache = new EntryCache();
-  cache.enable(true);
+  const cache = enabledCache();
   cache.set('gone', undefined);
   assert.ok(cache.get('gone'));
   assert.equal(cache.get('gone')?.value, undefined);
@@ -20,8 +25,7 @@ it('distinguishes an entry known to be missing from an uncached one', () => {
 });
 
 it('evicts the least recently used entry first', () => {
-  const cache = new EntryCache(1300);
-  cache.enable(true);
+  const cache = enabledCache(1300);
   for (const key of ['a', 'b', 'c']) cache.set(key, utf8(key));
   cache.get('a');
   cache.set('d', utf8('d'));
@@ -30,8 +34,7 @@ it('evicts the least recently used entry first', () => {
 });
 
 it('stays within its bytes, counting each entry once however often it is set', () => {
-  const cache = new EntryCache(9000);
-  cache.enable(true);
+  const cache = enabledCache(9000);
   for (let i = 0; i < 100; i++) cache.set('same', new Uint8Array(3000));
   assert.ok(cache.get('same'));
   cache.set('b', new Uint8Array(3000));
@@ -44,8 +47,7 @@ it('stays within its bytes, counting each entry once however often it is set', (
 });
 
 it('keeps its entries through a scan, and takes in a key that is missed again', () => {
-  const cache = new EntryCache(100_000);
-  cache.enable(true);
+  const cache = enabledCache(100_000);
   cache.offer('in use', utf8('1'));
   for (let n = 0; n < 2000; n++) cache.offer(`scanned/${n}`, utf8('1'));
   assert.ok(cache.get('in use'));
@@ -56,8 +58,7 @@ it('keeps its entries through a scan, and takes in a key that is missed again', 
 });
 
 it('takes in all of a new working set that is read in a cycle', () => {
-  const cache = new EntryCache(1_000_000);
-  cache.enable(true);
+  const cache = enabledCache(1_000_000);
   for (let n = 0; n < 3000; n++) cache.set(`old/${n}`, undefined);
   let missed = Array.from({ length: 1000 }, (_, n) => `new/${n}`);
   for (let cycle = 0; cycle < 1000; cycle++) {
@@ -68,8 +69,7 @@ it('takes in all of a new working set that is read in a cycle', () => {
 });
 
 function cacheWithA(): EntryCache {
-  const cache = new EntryCache();
-  cache.enable(true);
+  const cache = enabledCache();
   cache.set('a', utf8('old'));
   return cache;
 }
@@ -145,9 +145,7 @@ it('keeps the parsed form that a writer gave, unless another commit touched the 
     [1, 'built'],
     [2, undefined],
   ] as const) {
-    const cache = new EntryCache();
-    cache.enable(true);
-    cache.set('a', utf8('old'));
+    const cache = cacheWithA();
     const value = utf8('new');
     const commit = async () => {
       for (let change = 0; change < changes; change++) cache.forget('a');
@@ -166,8 +164,7 @@ const RED = { id: 'aaaaa', path: 'red/' };
 
 /** A cache with capacity for 1,000 entries. `fill` returns a function that counts how many of its entries are left. */
 function tenantCache() {
-  const cache = new EntryCache(1000 * 500);
-  cache.enable(true);
+  const cache = enabledCache(1000 * 500);
   return (count: number, folderOf: (n: number) => string, reader?: Namespace) => {
     const keys = Array.from({ length: count }, (_, n) => `shared/${folderOf(n)}/${n}`.padEnd(50));
     for (const key of keys) cache.set(key, undefined, reader);
@@ -202,8 +199,7 @@ it("keeps a quarter for the system's entries against any number of tenants", () 
 
 it('counts the memory of parsed keys', () => {
   for (const keys of [0, 1]) {
-    const cache = new EntryCache(3600);
-    cache.enable(true);
+    const cache = enabledCache(3600);
     for (const key of ['a', 'b']) cache.set(key, utf8(key));
     const parse = Object.assign((bytes: Bytes) => text(bytes), { keysIn: () => keys });
     cache.parsed('b', cache.get('b') ?? assert.fail(), parse);

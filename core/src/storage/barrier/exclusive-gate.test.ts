@@ -6,12 +6,10 @@ it('admits others only while there is no exclusive holder, also after a failure'
   const gate = new ExclusiveGate();
   const seen: string[] = [];
   await gate.pass();
-  let finish: () => void = () => undefined;
+  const finish = Promise.withResolvers<void>();
   const first = gate.alone(async () => {
     seen.push('first begins');
-    await new Promise<void>((resolve) => {
-      finish = resolve;
-    });
+    await finish.promise;
     seen.push('first ends');
     throw new Error('no');
   });
@@ -19,7 +17,7 @@ it('admits others only while there is no exclusive holder, also after a failure'
   const second = gate.alone(async () => seen.push('second'));
   const passing = gate.pass().then(() => seen.push('passed'));
   await Promise.resolve();
-  finish();
+  finish.resolve();
   await assert.rejects(first, /no/);
   await Promise.all([second, passing]);
   assert.deepEqual(seen.slice(0, 2), ['first begins', 'first ends']);

@@ -8,7 +8,7 @@ import { engineConformance } from './testing/conformance.ts';
 
 engineConformance('memory', async () => {
   const disk = new MemoryDisk();
-  return { open: async () => memoryEngine('inmem', disk), remove: async () => undefined };
+  return { open: async () => memoryEngine('inmem', disk) };
 });
 
 it('a cloned disk is independent of its original', async () => {

@@ -16,7 +16,7 @@ const FORMAT = '1+performance-replication';
 const FACTS = { env: testEnv(), software: 'test', own: async () => [], ended: () => undefined };
 
 async function storedFormat({ engine, env }: Opened): Promise<unknown> {
-  const generation = await readCurrent(engine, (message) => env.crypto.sha256(message));
+  const generation = await readCurrent(engine, env.crypto.sha256);
   const row = await engine.get(new RowKeys(generation ?? 0).head);
   return row && JSON.parse(text(row.subarray(32))).format;
 }
@@ -24,7 +24,7 @@ async function storedFormat({ engine, env }: Opened): Promise<unknown> {
 async function restored(from: Opened): Promise<Opened> {
   const to = await open();
   const staged = await to.ledger.stage();
-  await readState(staged, (message) => to.env.crypto.sha256(message), writeState(from.ledger, FACTS));
+  await readState(staged, to.env.crypto.sha256, writeState(from.ledger, FACTS));
   await to.ledger.adopt(staged);
   return to;
 }

@@ -6,6 +6,7 @@ import { type TestEnv, testEnv } from '../../base/testing/env.ts';
 import { refusal } from '../../base/testing/refusal.ts';
 import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../barrier/barrier.ts';
 import type { Tx } from '../barrier/store.ts';
+import type { MemoryDisk } from '../engine/memory.ts';
 import type { InitOptions, SealHooks } from './control.ts';
 import { Seal } from './seal.ts';
 import { memoryBarrier } from './testing/memory-barrier.ts';
@@ -13,8 +14,8 @@ import { memoryBarrier } from './testing/memory-barrier.ts';
 const WRONG_KEYS =
   'unable to retrieve stored keys: invalid key: failed to decrypt keys from storage: cipher: message authentication failed';
 
-async function setUp(env: TestEnv, hooks: Partial<SealHooks> = {}) {
-  const { barrier, disk } = await memoryBarrier(env);
+async function setUp(env: TestEnv, hooks: Partial<SealHooks> = {}, stored?: MemoryDisk) {
+  const { barrier, disk } = await memoryBarrier(env, stored);
   const events: string[] = [];
   const seal = new Seal(barrier, env, {
     async prepare(tx: Tx) {
@@ -44,9 +45,7 @@ async function initialized(env: TestEnv, hooks: Partial<SealHooks> = {}) {
 }
 
 function share(shares: readonly Bytes[], i: number): Bytes {
-  const one = shares[i];
-  assert.ok(one);
-  return one.slice();
+  return shares[i]?.slice() ?? assert.fail();
 }
 
 describe('init', () => {
@@ -325,14 +324,7 @@ describe('unseal', () => {
 describe('a restart', () => {
   test('leaves a sealed node that the same shares open', async () => {
     const { disk, shares } = await initialized(testEnv());
-    const env = testEnv('after the restart');
-    const { barrier } = await memoryBarrier(env, disk);
-    const seal = new Seal(barrier, env, {
-      prepare: async () => undefined,
-      createRootToken: async () => '',
-      unsealed: async () => undefined,
-      sealing: async () => undefined,
-    });
+    const { seal, barrier } = await setUp(testEnv('after the restart'), {}, disk);
     const { initialized: done, sealed, shares: n, threshold: t } = await seal.status();
     assert.deepEqual([done, sealed, n, t], [true, true, 5, 3]);
     for (const i of [4, 2, 3]) await seal.unseal(share(shares, i));

@@ -15,7 +15,7 @@ import { predecessorRequests } from '../forwarded.ts';
 import { testCertificates } from '../testing/certificates.ts';
 import { type Edge, exchange, OK, openEdge, RawClient } from '../testing/edge.ts';
 import { EVENT, Publisher, subscriberAt } from '../testing/events.ts';
-import { clusterMaterial, type Lead, openNode } from '../testing/nodes.ts';
+import { clusterMaterial, openNode, openPair } from '../testing/nodes.ts';
 import { encodeEvent } from './streams.ts';
 
 const PATH = '/v1/sys/events/subscribe/kv*';
@@ -26,19 +26,18 @@ const material = await clusterMaterial();
 const subscribe = ({ port }: Edge, options?: ClientOptions) =>
   subscriberAt(`ws://127.0.0.1:${port}${PATH}?json=true`, options);
 
-async function openPair() {
+async function publishingPair() {
   const publisher = new Publisher();
-  const lead: Lead = { active: undefined };
-  const nodes = new AsyncDisposableStack();
-  const active = nodes.use(await openNode(lead, material, { handle: publisher.handle }));
-  const standby = nodes.use(await openNode(lead, material, { front: { subscribersMax: 2 } }));
-  lead.active = active;
-  return { publisher, lead, active, standby, [Symbol.asyncDispose]: () => nodes.disposeAsync() };
+  const pair = await openPair(material, {
+    active: { handle: publisher.handle },
+    standby: { front: { subscribersMax: 2 } },
+  });
+  return { ...pair, publisher };
 }
 
 for (const node of ['active', 'standby'] as const) {
   test(`the ${node} node sends both encodings, and then the reason of the end`, async () => {
-    await using pair = await openPair();
+    await using pair = await publishingPair();
     const { edge } = pair[node];
     const json = await subscribe(edge);
     const binary = await subscriberAt(`ws://127.0.0.1:${edge.port}${PATH}`);
@@ -59,7 +58,7 @@ for (const node of ['active', 'standby'] as const) {
   });
 
   test(`the ${node} node drops a slow subscriber without a gap, and serves the others`, async () => {
-    await using pair = await openPair();
+    await using pair = await publishingPair();
     const [slow, quick] = [await subscribe(pair[node].edge), await subscribe(pair[node].edge)];
     slow.socket.pause();
     const ids: string[] = [];
@@ -83,7 +82,7 @@ for (const node of ['active', 'standby'] as const) {
   });
 
   test(`the ${node} node refuses a wrong handshake with an error of the API`, async () => {
-    await using pair = await openPair();
+    await using pair = await publishingPair();
     for (const [headers, status, message] of [
       [[], 426, /need a WebSocket/],
       [UPGRADE, 400, /Sec-WebSocket-Key/],
@@ -99,7 +98,7 @@ for (const node of ['active', 'standby'] as const) {
   });
 
   test(`the ${node} node takes the newest token of a Vault Proxy that has reconnected often`, async () => {
-    await using pair = await openPair();
+    await using pair = await publishingPair();
     const headers = [
       ...HANDSHAKE,
       'Origin: http://localhost',
@@ -113,7 +112,7 @@ for (const node of ['active', 'standby'] as const) {
   });
 
   test(`the ${node} node asks for a catch-up only for a Vault Proxy that reconnects`, async () => {
-    await using pair = await openPair();
+    await using pair = await publishingPair();
     const [go, token] = ['User-Agent: Go-http-client/1.1', 'X-Vault-Token: t'];
     for (const [headers, catchUp] of [
       [[go, token, token], 'versions'],
@@ -128,7 +127,7 @@ for (const node of ['active', 'standby'] as const) {
   });
 
   test(`the ${node} node shuts down without waiting for its subscribers`, async () => {
-    await using pair = await openPair();
+    await using pair = await publishingPair();
     const { closed } = await subscribe(pair[node].edge);
     await pair[node].edge.listener.close(3_600_000);
     assert.equal(await closed, '1001 the server is shutting down');
@@ -146,20 +145,20 @@ test("a handshake carries the client's certificate and address, which a token's 
   const identity = { cert: readFileSync(files.certFile), key: readFileSync(files.keyFile) };
   const { raw, serialNumber } = new X509Certificate(identity.cert);
   const settings = {
-    tls_cert_file: files.certFile,
-    tls_key_file: files.keyFile,
+    ...files.settings,
     tls_client_ca_file: files.caFile,
     tls_require_and_verify_client_cert: true,
     x_forwarded_for_authorized_addrs: '127.0.0.1',
   };
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material, {
-    settings,
-    handle: (request) => site.vault.handle(request),
+  await using pair = await openPair(material, {
+    active: {
+      settings,
+      handle: (request) => site.vault.handle(request),
+    },
+    standby: { settings },
   });
-  await using standby = await openNode(lead, material, { settings });
+  const { lead, active, standby } = pair;
   await using trustsNoProxy = await openNode(lead, material);
-  lead.active = active;
   const from = (address: string) => ({ headers: { 'x-vault-token': token, 'x-forwarded-for': address } });
   for (const { edge } of [active, standby]) {
     const open = (options: ClientOptions) =>
@@ -186,7 +185,7 @@ test("an event has the bytes that Python's protobuf writes for Vault's event.pro
 });
 
 test('subscribers are limited, and one that is refused holds nothing on the active node', async () => {
-  await using pair = await openPair();
+  await using pair = await publishingPair();
   const first = await subscribe(pair.standby.edge);
   await subscribe(pair.standby.edge);
   await assert.rejects(subscribe(pair.standby.edge), /503/);
@@ -196,21 +195,21 @@ test('subscribers are limited, and one that is refused holds nothing on the acti
 });
 
 test('a relayed subscription ends when the active node goes away', async () => {
-  await using pair = await openPair();
+  await using pair = await publishingPair();
   const { closed } = await subscribe(pair.standby.edge);
   await pair.active.cut();
   assert.equal(await closed, '1001 the event stream was interrupted');
 });
 
 test('a relayed subscription ends when another node becomes active', async () => {
-  await using pair = await openPair();
+  await using pair = await publishingPair();
   const { closed } = await subscribe(pair.standby.edge);
   pair.lead.active = pair.standby;
   assert.equal(await closed, '1001 the event stream was interrupted');
 });
 
 test('an idle connection to the active node ends, and is opened again', async () => {
-  await using pair = await openPair();
+  await using pair = await publishingPair();
   (await subscribe(pair.standby.edge)).socket.close();
   await until('the connection has ended', () => pair.active.open() === 0);
   await subscribe(pair.standby.edge);
@@ -218,10 +217,8 @@ test('an idle connection to the active node ends, and is opened again', async ()
 
 test('relayed subscriptions share one connection, and each gets only its own events', async () => {
   const publisher = new Publisher();
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material, { handle: publisher.handle });
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  await using pair = await openPair(material, { active: { handle: publisher.handle } });
+  const { active, standby } = pair;
   const tokens = Array.from({ length: 50 }, (_, n) => `token-${n}`);
   const all = await Promise.all(
     tokens.map((token) => subscribe(standby.edge, { headers: { 'x-vault-token': token } })),
@@ -259,12 +256,12 @@ test("after a switchover a standby node's subscription reaches the new primary",
     material,
     pin: createHash('sha256').update(key).digest('hex'),
   };
-  const lead: Lead = { active: undefined };
-  await using active = await openNode(lead, material, {
-    handle: async () => ({ ...OK, status: 503, successor }),
+  await using pair = await openPair(material, {
+    active: {
+      handle: async () => ({ ...OK, status: 503, successor }),
+    },
   });
-  await using standby = await openNode(lead, material);
-  lead.active = active;
+  const { standby } = pair;
   const { socket } = await subscribe(standby.edge);
   publisher.publish();
   await once(socket, 'message');

@@ -1,4 +1,5 @@
 /** A loopback listener in front of a recording handler, and a client that writes raw bytes. */
+import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls, type SecureContextOptions } from 'node:tls';
 import { utf8 } from '@holdfast/core/base/bytes';
@@ -40,13 +41,7 @@ export type EdgeOptions = {
 /** The listener that `settings` describe, on a port that the system chooses. */
 export function listenerConfig(settings: Readonly<Record<string, unknown>>): ListenerConfig {
   const tls = 'tls_cert_file' in settings ? {} : { tls_disable: true };
-  const source = {
-    storage: { inmem: {} },
-    listener: { tcp: { address: '127.0.0.1:0', ...tls, ...settings } },
-  };
-  const [listener] = parseConfig([{ file: 'test.json', text: JSON.stringify(source) }], {}).listeners;
-  if (listener === undefined) throw new Error('no listener');
-  return listener;
+  return parsedListener({ tcp: { address: '127.0.0.1:0', ...tls, ...settings } });
 }
 
 /** The handler's default response. */
@@ -97,6 +92,25 @@ export async function openEdge(options: EdgeOptions = {}): Promise<Edge> {
   };
 }
 
+/** Opens a listener on the unix socket of `settings`, for the front of `edge`. */
+export function openUnixListener(
+  { front, env }: Edge,
+  settings: Readonly<Record<string, unknown>>,
+): Promise<Listener> {
+  const { log, clock } = env;
+  return openListener(parsedListener({ unix: settings }), {
+    front,
+    log,
+    clock,
+    pool: new ConnectionPool(10, log, clock),
+  });
+}
+
+function parsedListener(listener: object): ListenerConfig {
+  const text = JSON.stringify({ storage: { inmem: {} }, listener });
+  return parseConfig([{ file: 'test.json', text }], {}).listeners[0] ?? assert.fail('no listener');
+}
+
 export type RawAnswer = {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -130,6 +144,12 @@ export class RawClient implements Disposable {
   /** Sends header lines, each followed by CRLF, then `rest`. */
   send(lines: readonly string[], rest = ''): void {
     this.socket.write(Buffer.from(`${lines.join('\r\n')}\r\n${rest}`, 'latin1'));
+  }
+
+  /** Sends a request without a body, and returns its response. */
+  ask(method = 'GET', path = '/v1/a'): Promise<RawAnswer | undefined> {
+    this.send([`${method} ${path} HTTP/1.1`, 'Host: localhost', '']);
+    return this.answer();
   }
 
   write(bytes: string): void {
@@ -187,7 +207,7 @@ export async function exchange(
   port: number,
   method: string,
   path: string,
-  options: { readonly headers?: readonly string[]; readonly body?: string } = {},
+  options: { readonly headers?: readonly string[]; readonly body?: string | undefined } = {},
 ): Promise<RawAnswer | undefined> {
   using client = new RawClient(port);
   const { headers = [], body } = options;

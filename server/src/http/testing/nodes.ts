@@ -34,6 +34,19 @@ export async function clusterMaterial(): Promise<TlsMaterial> {
   return { identity, authority: authority.certificate };
 }
 
+/** An active node and a standby node. */
+export async function openPair(
+  material: TlsMaterial,
+  options: { readonly active?: EdgeOptions; readonly standby?: EdgeOptions } = {},
+) {
+  const lead: Lead = { active: undefined };
+  const nodes = new AsyncDisposableStack();
+  const active = nodes.use(await openNode(lead, material, options.active));
+  const standby = nodes.use(await openNode(lead, material, options.standby));
+  lead.active = active;
+  return { lead, active, standby, [Symbol.asyncDispose]: () => nodes.disposeAsync() };
+}
+
 /** A node that sends its requests to `lead.active`, unless that is the node itself. */
 export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeOptions = {}): Promise<Node> {
   const port = await freePort();

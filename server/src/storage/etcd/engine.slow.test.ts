@@ -25,7 +25,7 @@ async function writer() {
 
 engineConformance('etcd, on a model with default limits', async () => {
   const world = new EtcdWorld();
-  return { open: async () => open(world), remove: async () => undefined };
+  return { open: async () => open(world) };
 });
 
 test('a job that outlasts the engine gets a Fault, not a failed assertion', async () => {

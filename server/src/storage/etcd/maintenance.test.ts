@@ -97,42 +97,33 @@ async function maintain(
   return { done, room, measured: [...measured], metrics: env.metrics, log: env.log.lines };
 }
 
+const FULL = { size: 1001, used: 1001, compactsTo: 300, alarmed: true };
+const ALL = ['defragment a', 'defragment b', 'defragment c'];
+
 test('an alarm is cleared after compaction and the defragmentation of each member', async () => {
-  const { done, room, metrics } = await maintain({ size: 1001, used: 1001, compactsTo: 300, alarmed: true });
-  assert.deepEqual(done, ['compact', 'defragment a', 'defragment b', 'defragment c', 'alarm']);
+  const { done, room, metrics } = await maintain({ ...FULL });
+  assert.deepEqual(done, ['compact', ...ALL, 'alarm']);
   assert.equal(room, 500);
   assert.equal(metrics.value('vault.etcd.used_bytes'), 300 * MIB);
   assert.equal(metrics.value('vault.etcd.limit_bytes'), 800 * MIB);
 });
 
 test('an alarm is cleared although one member compacts more slowly than the others', async () => {
-  const { done, room } = await maintain({
-    size: 1001,
-    used: 1001,
-    compactsTo: 300,
-    alarmed: true,
-    slow: 'b',
-  });
-  assert.deepEqual(done, ['compact', 'defragment a', 'defragment b', 'defragment c', 'alarm']);
+  const { done, room } = await maintain({ ...FULL, slow: 'b' });
+  assert.deepEqual(done, ['compact', ...ALL, 'alarm']);
   assert.equal(room, 500);
 });
 
 test('a learner, which refuses defragmentation, holds up no other member', async () => {
   const voters = ['defragment a', 'defragment c'];
   assert.deepEqual((await maintain({ size: 500, used: 50, learnerSize: 500 })).done, voters);
-  const full = { size: 1001, used: 1001, compactsTo: 300, alarmed: true };
-  assert.deepEqual((await maintain({ ...full, learnerSize: 900 })).done, ['compact', ...voters, 'alarm']);
+  assert.deepEqual((await maintain({ ...FULL, learnerSize: 900 })).done, ['compact', ...voters, 'alarm']);
   // A full learner would raise the alarm again at the next write.
-  assert.deepEqual((await maintain({ ...full, learnerSize: 1001 })).done, ['compact', ...voters]);
+  assert.deepEqual((await maintain({ ...FULL, learnerSize: 1001 })).done, ['compact', ...voters]);
 });
 
 test('an alarm stays while there is no free space', async () => {
-  assert.deepEqual((await maintain({ size: 1001, used: 1001, alarmed: true })).done, [
-    'compact',
-    'defragment a',
-    'defragment b',
-    'defragment c',
-  ]);
+  assert.deepEqual((await maintain({ size: 1001, used: 1001, alarmed: true })).done, ['compact', ...ALL]);
 });
 
 test('a member that is behind does not hold compaction up', async () => {
@@ -192,7 +183,7 @@ test('a commit log is defragmented when the writes have stopped', async () => {
       (task) => task !== 'compact',
     );
   assert.deepEqual(await defragmented(true), []);
-  assert.deepEqual(await defragmented(false), ['defragment a', 'defragment b', 'defragment c']);
+  assert.deepEqual(await defragmented(false), ALL);
 });
 
 test('a small commit log is compacted only every five minutes', async () => {

@@ -33,11 +33,24 @@ async function primary(records = 40): Promise<Ledger> {
   return ledger;
 }
 
+/** A primary whose WAL entries together exceed one engine commit. */
+async function largePrimary(): Promise<Ledger> {
+  const { ledger } = await open();
+  for (let i = 0; i < 10; i++) {
+    const tx = ledger.begin();
+    for (let j = 0; j < 14; j++) tx.put(`shared/${j}`, new Uint8Array(1024 * 1024).fill(i));
+    await ledger.commit(tx);
+  }
+  return ledger;
+}
+
 /** `record` sealed as its writer would have sealed it. */
 function seal(record: LogRecord): EncodedRecord {
   const bytes = encodeRecord(record);
   return { index: record.index, hash: toHex(env.crypto.sha256(bytes)), bytes };
 }
+
+const withOtherParent = (record: LogRecord) => seal({ ...record, previousHash: 'ab'.repeat(32) });
 
 async function assertRefused(
   follower: Awaited<ReturnType<typeof open>>,
@@ -113,12 +126,7 @@ describe('a follower', () => {
   });
 
   it('applies more WAL entries at once than one engine commit holds', async () => {
-    const source = (await open()).ledger;
-    for (let i = 0; i < 10; i++) {
-      const tx = source.begin();
-      for (let j = 0; j < 14; j++) tx.put(`shared/${j}`, new Uint8Array(1024 * 1024).fill(i));
-      await source.commit(tx);
-    }
+    const source = await largePrimary();
     const { ledger } = await open();
     await ledger.apply(await source.read(1, 1e9));
     assert.deepEqual(ledger.head(), source.head());
@@ -193,11 +201,7 @@ describe('a follower refuses and writes nothing of', () => {
 
   it('a WAL entry whose predecessor is not ours', async () => {
     const { follower, record } = await prepared();
-    await assertRefused(
-      follower,
-      [seal({ ...record, previousHash: 'ab'.repeat(32) })],
-      /a different entry 10/,
-    );
+    await assertRefused(follower, [withOtherParent(record)], /a different entry 10/);
   });
 
   it('a WAL entry whose index differs from the one it was sent with', async () => {
@@ -223,27 +227,15 @@ describe('a follower refuses and writes nothing of', () => {
   it('a good WAL entry that precedes a bad one', async () => {
     const { follower, next, records } = await prepared();
     const bad = decodeRecord((records[11] as EncodedRecord).bytes);
-    await assertRefused(
-      follower,
-      [next, seal({ ...bad, previousHash: 'ab'.repeat(32) })],
-      /a different entry 11/,
-    );
+    await assertRefused(follower, [next, withOtherParent(bad)], /a different entry 11/);
   });
 
   it('WAL entries of more than one engine commit with a bad one at their end', async () => {
-    const source = (await open()).ledger;
-    for (let i = 0; i < 10; i++) {
-      const tx = source.begin();
-      for (let j = 0; j < 14; j++) tx.put(`shared/${j}`, new Uint8Array(1024 * 1024).fill(i));
-      await source.commit(tx);
-    }
+    const source = await largePrimary();
     const records = await source.read(1, 1e9);
     const bad = decodeRecord((records.at(-1) as EncodedRecord).bytes);
     const follower = await open();
-    await assert.rejects(
-      follower.ledger.apply([...records.slice(0, -1), seal({ ...bad, previousHash: 'ab'.repeat(32) })]),
-      Divergence,
-    );
+    await assert.rejects(follower.ledger.apply([...records.slice(0, -1), withOtherParent(bad)]), Divergence);
     assert.equal(follower.ledger.head().index, 0, 'nothing was written');
   });
 

@@ -8,7 +8,7 @@ import { nextEpoch } from '../epochs.ts';
 import { Conflict } from '../ledger.ts';
 import { followLedger } from '../open.ts';
 import type { LastKnownState, StandbyLedger } from '../standby-ledger.ts';
-import { contents, damageRecord, open, tamper, valueAt, write } from '../testing/world.ts';
+import { contents, damageRecord, open, openWith, tamper, valueAt, write } from '../testing/world.ts';
 
 async function follower(disk: MemoryDisk, seen?: LastKnownState, env = testEnv()): Promise<StandbyLedger> {
   return followLedger(memoryEngine('inmem', disk), env, seen);
@@ -20,8 +20,7 @@ async function takeOver(ledger: StandbyLedger, disk: MemoryDisk) {
 
 describe('a ledger that another node writes', () => {
   it('follows commits, reports them, and reads what is newer than it knows', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1', 'local/b': '1', 'own/role': 'primary' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1', 'local/b': '1', 'own/role': 'primary' });
     const reader = await follower(disk);
     assert.deepEqual(reader.head(), ledger.head());
     const told: string[] = [];
@@ -49,8 +48,7 @@ describe('a ledger that another node writes', () => {
   });
 
   it('notices a resync that ends at the same position', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1', 'shared/b': '1' });
     const reader = await follower(disk);
     await ledger.beginRepair();
     await ledger.patch([{ key: 'shared/a', value: undefined }]);
@@ -60,8 +58,7 @@ describe('a ledger that another node writes', () => {
   });
 
   it('leaves the takeover to others for a while when its data and its index are both damaged', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1', 'shared/b': '1' });
     await ledger.truncateBefore(ledger.head().index + 1);
     const rows = [
       'g/1/data/shared/a',
@@ -93,8 +90,7 @@ describe('a ledger that another node writes', () => {
   });
 
   it('ends a follow although the writer commits between any two reads', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '0' });
+    const { ledger, disk } = await openWith({ 'shared/a': '0' });
     const engine = memoryEngine('inmem', disk);
     const get = engine.get.bind(engine);
     engine.get = (key) => write(ledger, { 'shared/a': String(ledger.head().index) }).then(() => get(key));
@@ -105,8 +101,7 @@ describe('a ledger that another node writes', () => {
   });
 
   it('never sees half of a WAL entry', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1', 'shared/b': '1' });
     const reader = await follower(disk);
     const tx = reader.begin();
     await tx.get('shared/a');
@@ -116,8 +111,7 @@ describe('a ledger that another node writes', () => {
   });
 
   it('refuses to write', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1' });
     const reader = await follower(disk);
     await assert.rejects(write(reader, { 'shared/a': '2' }), NotActive);
     assert.equal(await valueAt(reader, 'shared/a'), '1');
@@ -128,8 +122,7 @@ describe('a ledger that another node writes', () => {
   it('follows over a log that was cut short, a repair and another generation', async () => {
     const source = await open();
     for (let i = 0; i < 30; i++) await write(source.ledger, { [`shared/new${i}`]: `${i}` });
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/old': '1' });
+    const { ledger, disk } = await openWith({ 'shared/old': '1' });
     const reader = await follower(disk);
     for (let i = 0; i < 9; i++) await write(ledger, { 'shared/old': `${i}` });
     await ledger.truncateBefore(ledger.head().index);
@@ -179,8 +172,7 @@ describe('a ledger that another node writes', () => {
 
 describe('a ledger that becomes the writer', () => {
   it('has everything that was committed, and the old one commits no more', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1' });
     const reader = await follower(disk);
     await write(ledger, { 'shared/b': '1', 'own/role': 'x' });
     const begun = reader.begin();
@@ -199,8 +191,7 @@ describe('a ledger that becomes the writer', () => {
   });
 
   it('restores from memory the last WAL entries that the store has lost', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1' });
     const reader = await follower(disk);
     const replica = disk.clone();
     await write(ledger, { 'shared/a': '2', 'shared/b': '2' });
@@ -218,8 +209,7 @@ describe('a ledger that becomes the writer', () => {
   });
 
   it('remembers them also when the store goes back twice', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1' });
     const older = disk.clone();
     await write(ledger, { 'shared/a': '2' });
     const newer = disk.clone();
@@ -236,8 +226,7 @@ describe('a ledger that becomes the writer', () => {
   });
 
   it('reports which WAL entries are lost when others have replaced them', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1' });
     const replica = disk.clone();
     const env = testEnv();
     await write(ledger, { 'shared/a': '2' });
@@ -256,8 +245,7 @@ describe('a ledger that becomes the writer', () => {
   });
 
   it('leaves the new epoch to whoever has begun one since the loss', async () => {
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, disk } = await openWith({ 'shared/a': '1' });
     const replica = disk.clone();
     await write(ledger, { 'shared/a': '2' });
     const reader = await follower(disk);

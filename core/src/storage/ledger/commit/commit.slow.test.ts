@@ -16,10 +16,10 @@ import {
   increment,
   open,
   openHeld,
+  openWith,
   rowsOf,
   tamper,
   valueAt,
-  wrapped,
   write,
 } from '../testing/world.ts';
 import { decodeRecord } from '../wal/record.ts';
@@ -33,6 +33,14 @@ async function recordsOf(ledger: Ledger): Promise<readonly LogRecord[]> {
     index += page.length;
   }
   return records;
+}
+
+/** A transaction that has read `shared/n`, and writes `value` to it. */
+async function replacing(ledger: Ledger, value: string) {
+  const tx = ledger.begin();
+  await tx.get('shared/n');
+  tx.put('shared/n', utf8(value));
+  return tx;
 }
 
 describe('commit', () => {
@@ -53,8 +61,7 @@ describe('commit', () => {
   });
 
   it('writes one WAL entry for one transaction, chained, with the hash of what each op replaces', async () => {
-    const { ledger, env } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, env } = await openWith({ 'shared/a': '1' });
     await write(ledger, { 'shared/a': '2', 'local/b': 'x' });
     await write(ledger, { 'shared/a': undefined });
     const records = await recordsOf(ledger);
@@ -78,8 +85,7 @@ describe('commit', () => {
   });
 
   it('keeps own entries out of the WAL and out of the Merkle roots', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1' });
     const before = ledger.head();
     const { appended, position } = await write(ledger, { 'own/secret': 's' });
     assert.equal(appended, false);
@@ -92,8 +98,7 @@ describe('commit', () => {
   });
 
   it('appends nothing when only entries that are not there are deleted, or nothing is written', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1' });
     assert.equal((await write(ledger, { 'shared/absent': undefined })).appended, false);
     assert.equal((await ledger.commit(ledger.begin())).appended, false);
     assert.equal(ledger.head().index, 1);
@@ -140,8 +145,7 @@ describe('commit', () => {
 
 describe('a transaction', () => {
   it('sees its own writes in gets and ranges, in both directions and at every limit', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1', 'shared/c': '1', 'shared/e': '1', 'local/x': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1', 'shared/c': '1', 'shared/e': '1', 'local/x': '1' });
     const tx = ledger.begin();
     tx.put('shared/b', utf8('2'));
     tx.put('shared/c', utf8('2'));
@@ -177,8 +181,7 @@ describe('a transaction', () => {
   });
 
   it('conflicts when a key that it read was written since, and not when another was', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1', 'shared/b': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1', 'shared/b': '1' });
     const stale = ledger.begin();
     await stale.get('shared/a');
     const fine = ledger.begin();
@@ -193,8 +196,7 @@ describe('a transaction', () => {
   });
 
   it('does not conflict with one that only deleted what was not there', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1' });
     const { appended } = await write(ledger, { 'shared/b': undefined, 'local/c': undefined });
     assert.equal(appended, false);
     const tx = ledger.begin();
@@ -216,8 +218,7 @@ describe('a transaction', () => {
   });
 
   it('conflicts when a key has appeared in a range that it read, and not beyond its last page', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'own/b': '1', 'own/d': '1', 'own/f': '1' });
+    const { ledger } = await openWith({ 'own/b': '1', 'own/d': '1', 'own/f': '1' });
     const all = ledger.begin();
     await all.range({ from: 'own/', to: 'own0', limit: 100 });
     const first = ledger.begin();
@@ -233,8 +234,7 @@ describe('a transaction', () => {
 
   it('conflicts when the last entry of a page that it read is deleted', async () => {
     for (const reverse of [false, true]) {
-      const { ledger } = await open();
-      await write(ledger, { 'own/b': '1', 'own/d': '1', 'own/f': '1' });
+      const { ledger } = await openWith({ 'own/b': '1', 'own/d': '1', 'own/f': '1' });
       const tx = ledger.begin();
       const page = await tx.range({ from: 'own/', to: 'own0', limit: 2, reverse });
       assert.equal(page.at(-1)?.key, 'own/d');
@@ -252,12 +252,7 @@ describe('a transaction', () => {
 
   it('conflicts with its neighbour in the same group, and succeeds when it runs again', async () => {
     const { ledger } = await open();
-    const a = ledger.begin();
-    const b = ledger.begin();
-    await a.get('shared/n');
-    await b.get('shared/n');
-    a.put('shared/n', utf8('a'));
-    b.put('shared/n', utf8('b'));
+    const [a, b] = [await replacing(ledger, 'a'), await replacing(ledger, 'b')];
     const results = await Promise.allSettled([ledger.commit(a), ledger.commit(b)]);
     assert.deepEqual(
       results.map(({ status }) => status),
@@ -269,12 +264,7 @@ describe('a transaction', () => {
   it('learns of a conflict within its own group only when that is durable, so that its retry reads the new values', async () => {
     const { ledger, held } = await openHeld();
     await write(ledger, { 'shared/n': '0' });
-    const a = ledger.begin();
-    const b = ledger.begin();
-    await a.get('shared/n');
-    await b.get('shared/n');
-    a.put('shared/n', utf8('a'));
-    b.put('shared/n', utf8('b'));
+    const [a, b] = [await replacing(ledger, 'a'), await replacing(ledger, 'b')];
     held.hold();
     const first = ledger.commit(a);
     let told = false;
@@ -307,8 +297,7 @@ describe('a transaction', () => {
   });
 
   it('conflicts when a key changed between two reads of it', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/n': '0' });
+    const { ledger } = await openWith({ 'shared/n': '0' });
     const tx = ledger.begin();
     assert.deepEqual(await tx.get('shared/n'), utf8('0'));
     await write(ledger, { 'shared/n': '1' });
@@ -318,8 +307,7 @@ describe('a transaction', () => {
   });
 
   it('names as the parent of a WAL entry its neighbour in the same group', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '0' });
+    const { ledger } = await openWith({ 'shared/a': '0' });
     await Promise.all([1, 2, 3].map((i) => write(ledger, { [`shared/${i}`]: 'x' })));
     const records = await ledger.read(1, 1_000_000);
     for (const [i, { bytes }] of records.entries()) {
@@ -379,11 +367,12 @@ describe('against a model', () => {
   it('random transactions give what a plain map gives in WAL order', async () => {
     const { ledger, env } = await open();
     const random = dice(testEnv('model'));
-    const done: { readonly index: number; readonly apply: (model: Map<string, string>) => void }[] = [];
+    type Step = (model: Map<string, string>) => void;
+    const done: { readonly index: number; readonly steps: readonly Step[] }[] = [];
     const client = async (id: number) => {
       for (let step = 0; step < 40; step++) {
         const tx = ledger.begin();
-        const steps: ((model: Map<string, string>) => void)[] = [];
+        const steps: Step[] = [];
         for (let i = 0; i < 1 + random(4); i++) {
           const key = `${random(3) === 0 ? 'local' : 'shared'}/k${random(60)}`;
           const kind = random(4);
@@ -410,13 +399,7 @@ describe('against a model', () => {
         }
         try {
           const { position, appended } = await ledger.commit(tx);
-          if (appended)
-            done.push({
-              index: position.index,
-              apply: (model) => {
-                for (const each of steps) each(model);
-              },
-            });
+          if (appended) done.push({ index: position.index, steps });
         } catch (error) {
           if (!(error instanceof Conflict)) throw error;
         }
@@ -429,7 +412,7 @@ describe('against a model', () => {
       Array.from({ length: done.length }, (_, i) => i + 1),
     );
     const model = new Map<string, string>();
-    for (const { apply } of done) apply(model);
+    for (const step of done.flatMap(({ steps }) => steps)) step(model);
     const expected = (keyClass: string) =>
       Object.fromEntries([...model].filter(([key]) => key.startsWith(`${keyClass}/`)));
     assert.deepEqual(await contents(ledger), expected('shared'));
@@ -442,15 +425,12 @@ describe('against a model', () => {
 
 describe('group commit', () => {
   it('makes many waiting transactions durable with few engine commits', async () => {
-    let counted: ReturnType<typeof failingAt> | undefined;
-    const { ledger } = await open(new MemoryDisk(), (engine) => {
-      counted = failingAt(engine, -1, 'before');
-      return counted;
-    });
-    const before = counted?.commits() ?? 0;
+    const counted = failingAt(memoryEngine(), -1, 'before');
+    const { ledger } = await open(undefined, () => counted);
+    const before = counted.commits();
     await Promise.all(Array.from({ length: 200 }, (_, i) => write(ledger, { [`shared/${i}`]: 'x' })));
     assert.equal(ledger.head().index, 200);
-    assert.ok((counted?.commits() ?? 0) - before <= 3);
+    assert.ok(counted.commits() - before <= 3);
   });
 
   it('acknowledges nothing, shows no head and wakes nobody before the commit is durable', async () => {
@@ -493,8 +473,7 @@ describe('a failure of the engine', () => {
   });
 
   it('a ledger whose fence was taken writes nothing any more', async () => {
-    const disk = new MemoryDisk();
-    const { ledger } = await open(disk);
+    const { ledger, disk } = await open();
     await write(ledger, { 'shared/a': '1' });
     const other = await open(disk);
     await assert.rejects(write(ledger, { 'shared/a': '2' }), FencedError);
@@ -609,8 +588,7 @@ describe('epochs', () => {
   });
 
   it('openEpoch writes the new epoch and the extra writes in one WAL entry', async () => {
-    const { ledger, env } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, env } = await openWith({ 'shared/a': '1' });
     const epoch = nextEpoch(ledger.epochs(), ledger.head(), 'cluster', { entropy: env.entropy, now: 5 });
     const tx = ledger.begin();
     tx.put('shared/b', utf8('2'));
@@ -629,8 +607,7 @@ describe('epochs', () => {
   });
 
   it('openEpoch conflicts when the head has moved, and refuses a counter that does not rise', async () => {
-    const { ledger, env } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, env } = await openWith({ 'shared/a': '1' });
     const epoch = nextEpoch(ledger.epochs(), ledger.head(), 'cluster', { entropy: env.entropy, now: 5 });
     await write(ledger, { 'shared/a': '2' });
     await assert.rejects(ledger.openEpoch(epoch, ledger.begin()), Conflict);
@@ -640,8 +617,7 @@ describe('epochs', () => {
   });
 
   it('openEpoch passes a frozen ledger, as a promotion needs', async () => {
-    const { ledger, env } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger, env } = await openWith({ 'shared/a': '1' });
     await ledger.freeze(new Refusal(503, 'frozen'));
     const epoch = nextEpoch(ledger.epochs(), ledger.head(), 'cluster', { entropy: env.entropy, now: 5 });
     await ledger.openEpoch(epoch, ledger.begin());
@@ -651,8 +627,7 @@ describe('epochs', () => {
 
 describe('advanced', () => {
   it('resolves at once when the head is above, and later when it gets there', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1' });
     await ledger.advanced(0);
     let woken = false;
     const wait = ledger.advanced(2).then(() => {
@@ -740,8 +715,7 @@ describe('the WAL', () => {
   });
 
   it('is truncated at an index; earlier entries are gone and the rest are readable', async () => {
-    const disk = new MemoryDisk();
-    const { ledger } = await open(disk);
+    const { ledger, disk } = await open();
     for (let i = 0; i < 20; i++) await write(ledger, { 'shared/a': `${i}` });
     assert.equal(ledger.oldest(), 1);
     await ledger.truncateBefore(15);
@@ -781,8 +755,7 @@ describe('the WAL', () => {
 
 describe('listeners', () => {
   it('receive the keys of each commit once, until they unsubscribe', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/first': '1' });
+    const { ledger } = await openWith({ 'shared/first': '1' });
     const heard: { readonly keys: readonly string[]; readonly index: number }[] = [];
     const stop = ledger.onChange((keys, head) => heard.push({ keys, index: head.index }));
     await write(ledger, { 'shared/a': '1', 'own/b': '2' });
@@ -829,10 +802,8 @@ describe('opening', () => {
   it('refuses data of an unknown format and rows that are not its own', async () => {
     const engine = memoryEngine();
     await engine.commit([{ key: 'g/x', value: utf8('?') }], await engine.acquire());
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1' });
     await assert.rejects(
-      open(new MemoryDisk(), () => wrapped(engine, {})),
+      open(undefined, () => engine),
       /do not belong to a ledger/,
     );
   });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { type Bytes, toHex, utf8 } from '../../../base/bytes.ts';
+import { toHex, utf8 } from '../../../base/bytes.ts';
 import { testEnv } from '../../../base/testing/env.ts';
 import type { StorageEngine } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
@@ -76,7 +76,7 @@ it('resumes after an interruption at any commit', async () => {
 
 it('resumes the copy of an earlier release, which took all rows in key order', async () => {
   const from = await filled();
-  const sha256 = (message: Bytes) => crypto.sha256(message);
+  const { sha256 } = crypto;
   const source = toHex(sha256(from.rows.get('g/1/head') ?? assert.fail()));
   for (const next of ['g/1/head', 'g/1/index/shared/8', `${new RowKeys(1).logRow(7)}\0`, 'g/1/trie/']) {
     const to = from.clone();

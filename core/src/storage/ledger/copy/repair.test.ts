@@ -6,7 +6,17 @@ import { testEnv, untilIdle } from '../../../base/testing/env.ts';
 import { isRefusal } from '../../../base/testing/refusal.ts';
 import { MemoryDisk } from '../../engine/memory.ts';
 import { Divergence, type EncodedRecord, type Ledger } from '../ledger.ts';
-import { contents, dice, failingAt, open, openHeld, rowsOf, valueAt, write } from '../testing/world.ts';
+import {
+  contents,
+  dice,
+  failingAt,
+  open,
+  openHeld,
+  openWith,
+  rowsOf,
+  valueAt,
+  write,
+} from '../testing/world.ts';
 
 /** Brings `target` to `source` as a follower does: compare tries, fetch what differs, replay what came meanwhile. */
 async function repairFrom(target: Ledger, source: Ledger, between: () => Promise<void>): Promise<void> {
@@ -87,8 +97,7 @@ describe('repair', () => {
 
   it('fills a staged, empty ledger', async () => {
     const source = await filled('a', 100);
-    const { ledger } = await open();
-    await write(ledger, { 'shared/old': '1' });
+    const { ledger } = await openWith({ 'shared/old': '1' });
     const staged = await ledger.stage();
     await repairFrom(staged, source, async () => undefined);
     assert.deepEqual(staged.head(), source.head());
@@ -125,8 +134,7 @@ describe('repair', () => {
 
   for (const state of ['interrupted', 'running']) {
     it(`does not return to the old head of a staged repair that was ${state} when it began`, async () => {
-      const { ledger, disk } = await open();
-      await write(ledger, { 'shared/a': '1' });
+      const { ledger, disk } = await openWith({ 'shared/a': '1' });
       await ledger.stageRepair();
       if (state === 'interrupted') await ledger.endRepair();
       assert.equal(ledger.repairing(), state === 'running');
@@ -168,8 +176,7 @@ describe('repair', () => {
   });
 
   it('refuses replicated writes meanwhile and lets own ones pass', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'shared/a': '1' });
+    const { ledger } = await openWith({ 'shared/a': '1' });
     await ledger.beginRepair();
     await assert.rejects(write(ledger, { 'shared/a': '2' }), isRefusal(503));
     await write(ledger, { 'own/progress': '1' });
@@ -248,8 +255,7 @@ describe('fetch', () => {
   });
 
   it('gives each entry as it was or as it is while it is written to', async () => {
-    const { ledger } = await open();
-    await write(ledger, { 'local/a': '0' });
+    const { ledger } = await openWith({ 'local/a': '0' });
     const hash = ledger.node('local', '')?.leaf?.[0]?.key ?? '';
     let stop = false;
     const writer = (async () => {

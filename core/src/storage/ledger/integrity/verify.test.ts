@@ -3,9 +3,9 @@ import { describe, it } from 'node:test';
 import { Fault } from '../../../base/refusal.ts';
 import { testEnv, untilIdle } from '../../../base/testing/env.ts';
 import type { MemoryDisk } from '../../engine/memory.ts';
-import { contents, flipped, open, rowsOf, tamper, valueAt, write } from '../testing/world.ts';
+import { contents, flipped, type Opened, open, rowsOf, tamper, valueAt, write } from '../testing/world.ts';
 
-async function filled(count = 200): Promise<Awaited<ReturnType<typeof open>>> {
+async function filled(count = 200): Promise<Opened> {
   const opened = await open();
   for (let i = 0; i < count; i++) {
     await write(opened.ledger, { [`shared/k${i}`]: `value ${i}`, [`local/k${i}`]: `value ${i}` });
@@ -15,6 +15,22 @@ async function filled(count = 200): Promise<Awaited<ReturnType<typeof open>>> {
 
 const rowsLike = (disk: MemoryDisk, part: string) =>
   Object.keys(rowsOf(disk)).filter((key) => key.includes(part));
+
+function flip(disk: MemoryDisk, row: string): void {
+  disk.rows.set(row, flipped(disk.rows.get(row)));
+}
+
+/** Closes a ledger without its WAL, and deletes `key` together with its index row: what is left is consistent in itself. */
+async function lose({ ledger, disk }: Pick<Opened, 'ledger' | 'disk'>, key: string): Promise<void> {
+  await ledger.truncateBefore(ledger.head().index);
+  await ledger.close();
+  disk.rows.delete(
+    rowsLike(disk, '/index/shared/').find((row) =>
+      new TextDecoder().decode(disk.rows.get(row)).endsWith(key),
+    ) ?? '',
+  );
+  disk.rows.delete(`g/1/data/${key}`);
+}
 
 describe('verify', () => {
   it('finds nothing in intact data, while it is written to', async () => {
@@ -39,8 +55,7 @@ describe('verify', () => {
 
   it('finds one flipped bit in a value, and names its location', async () => {
     const { ledger, disk } = await filled();
-    const row = 'g/1/data/shared/k77';
-    await tamper(disk, [{ key: row, value: flipped(disk.rows.get(row)) }]);
+    flip(disk, 'g/1/data/shared/k77');
     const { corrupted, root } = await ledger.verify();
     assert.equal(corrupted.length, 1);
     assert.match(corrupted[0] ?? '', /^shared\/[0-9a-f]+$/);
@@ -48,35 +63,22 @@ describe('verify', () => {
   });
 
   it('finds a value or an index row that is missing, foreign or swapped', async () => {
-    const cases: readonly (readonly [string, (disk: MemoryDisk) => Promise<void>])[] = [
-      ['missing value', (disk) => tamper(disk, [{ key: 'g/1/data/local/k5', value: undefined }])],
-      [
-        'foreign value',
-        (disk) => tamper(disk, [{ key: 'g/1/data/local/foreign', value: new Uint8Array(3) }]),
-      ],
-      [
-        'swapped values',
-        (disk) =>
-          tamper(disk, [
-            { key: 'g/1/data/shared/k1', value: disk.rows.get('g/1/data/shared/k2') },
-            { key: 'g/1/data/shared/k2', value: disk.rows.get('g/1/data/shared/k1') },
-          ]),
-      ],
-      [
-        'damaged index row',
-        (disk) => {
-          const [key = ''] = rowsLike(disk, '/index/shared/');
-          const value = (disk.rows.get(key) ?? new Uint8Array(1)).slice();
-          value[3] = (value[3] ?? 0) ^ 1;
-          return tamper(disk, [{ key, value }]);
-        },
-      ],
-      [
-        'missing index row',
-        (disk) => tamper(disk, [{ key: rowsLike(disk, '/index/local/')[9] ?? '', value: undefined }]),
-      ],
-    ];
-    for (const [name, damage] of cases) {
+    const cases: Readonly<Record<string, (disk: MemoryDisk) => unknown>> = {
+      'missing value': (disk) => disk.rows.delete('g/1/data/local/k5'),
+      'foreign value': (disk) => disk.rows.set('g/1/data/local/foreign', new Uint8Array(3)),
+      'swapped values': (disk) =>
+        tamper(disk, [
+          { key: 'g/1/data/shared/k1', value: disk.rows.get('g/1/data/shared/k2') },
+          { key: 'g/1/data/shared/k2', value: disk.rows.get('g/1/data/shared/k1') },
+        ]),
+      'damaged index row': (disk) => {
+        const [key = ''] = rowsLike(disk, '/index/shared/');
+        const value = disk.rows.get(key) ?? assert.fail();
+        disk.rows.set(key, value.with(3, (value[3] ?? 0) ^ 1));
+      },
+      'missing index row': (disk) => disk.rows.delete(rowsLike(disk, '/index/local/')[9] ?? ''),
+    };
+    for (const [name, damage] of Object.entries(cases)) {
       const { ledger, disk } = await filled(60);
       await damage(disk);
       assert.ok((await ledger.verify()).corrupted.length > 0, name);
@@ -85,8 +87,7 @@ describe('verify', () => {
 
   it('a damaged value is never read or passed on', async () => {
     const { ledger, disk } = await filled(50);
-    const row = 'g/1/data/shared/k7';
-    await tamper(disk, [{ key: row, value: flipped(disk.rows.get(row)) }]);
+    flip(disk, 'g/1/data/shared/k7');
     await assert.rejects(valueAt(ledger, 'shared/k7'), /damaged: it differs from the Merkle tree/);
     const leaves = (ledger.node('shared', '')?.children ?? []).flatMap(
       ({ path }) => ledger.node('shared', path)?.leaf ?? [],
@@ -167,9 +168,8 @@ describe('opening a damaged ledger', () => {
   it('takes the hashes from the WAL when index rows are missing and a value is damaged too', async () => {
     const { ledger, disk } = await filled(40);
     await ledger.close();
-    const row = 'g/1/data/shared/k7';
-    const lost = rowsLike(disk, '/index/').map((key) => ({ key, value: undefined }));
-    await tamper(disk, [...lost, { key: row, value: flipped(disk.rows.get(row)) }]);
+    for (const row of rowsLike(disk, '/index/')) disk.rows.delete(row);
+    flip(disk, 'g/1/data/shared/k7');
     const again = await open(disk);
     assert.equal(again.ledger.head().root, ledger.head().root);
     assert.equal(await valueAt(again.ledger, 'shared/k8'), 'value 8');
@@ -179,16 +179,7 @@ describe('opening a damaged ledger', () => {
   it('opens when data was lost, and keeps reporting that until it is repaired', async () => {
     const { ledger, disk } = await filled(40);
     const before = await contents(ledger);
-    await ledger.truncateBefore(ledger.head().index);
-    await ledger.close();
-    // An entry that vanished together with its index row: what is left is consistent in itself.
-    const lost = rowsLike(disk, '/index/shared/').find((row) =>
-      new TextDecoder().decode(disk.rows.get(row)).endsWith('shared/k5'),
-    );
-    await tamper(disk, [
-      { key: lost ?? '', value: undefined },
-      { key: 'g/1/data/shared/k5', value: undefined },
-    ]);
+    await lose({ ledger, disk }, 'shared/k5');
     const second = await open(disk);
     assert.ok(second.env.log.lines.some(({ level }) => level === 'error'));
     assert.ok((await second.ledger.verify()).corrupted.length > 0);
@@ -205,15 +196,7 @@ describe('opening a damaged ledger', () => {
   it('is intact again when a repair has restored what was lost', async () => {
     const { ledger, disk } = await filled(40);
     const value = await ledger.begin().get('shared/k5');
-    await ledger.truncateBefore(ledger.head().index);
-    await ledger.close();
-    const lost = rowsLike(disk, '/index/shared/').find((row) =>
-      new TextDecoder().decode(disk.rows.get(row)).endsWith('shared/k5'),
-    );
-    await tamper(disk, [
-      { key: lost ?? '', value: undefined },
-      { key: 'g/1/data/shared/k5', value: undefined },
-    ]);
+    await lose({ ledger, disk }, 'shared/k5');
     const second = await open(disk);
     assert.ok((await second.ledger.verify()).corrupted.length > 0);
     await second.ledger.beginRepair();

@@ -7,7 +7,7 @@ import type { Range } from '../../engine/engine.ts';
 import { MemoryDisk, memoryEngine } from '../../engine/memory.ts';
 import { Conflict, type Ledger } from '../ledger.ts';
 import { followLedger } from '../open.ts';
-import { contents, failingAt, open, openHeld, rowsOf, valueAt, write } from '../testing/world.ts';
+import { contents, failingAt, open, openHeld, openWith, rowsOf, valueAt, write } from '../testing/world.ts';
 
 async function source(): Promise<Ledger> {
   const { ledger } = await open();
@@ -15,11 +15,14 @@ async function source(): Promise<Ledger> {
   return ledger;
 }
 
-async function fill(staged: Ledger, from: Ledger): Promise<void> {
+/** Stages a copy of `from` beside `ledger`. */
+async function stageCopy(ledger: Ledger, from: Ledger): Promise<Ledger> {
+  const staged = await ledger.stage();
   await staged.beginRepair();
   await staged.patchFromWal(await from.read(1, 1e9));
   await staged.settle(from.head());
   await write(staged, { 'own/role': 'secondary' });
+  return staged;
 }
 
 function generations(disk: MemoryDisk): readonly string[] {
@@ -29,10 +32,8 @@ function generations(disk: MemoryDisk): readonly string[] {
 describe('a staged ledger', () => {
   it('leaves the current one as it is until it is adopted, and then takes its place in the same object', async () => {
     const from = await source();
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/old': '1', 'own/role': 'none' });
-    const staged = await ledger.stage();
-    await fill(staged, from);
+    const { ledger, disk } = await openWith({ 'shared/old': '1', 'own/role': 'none' });
+    const staged = await stageCopy(ledger, from);
     assert.deepEqual(await contents(ledger), { 'shared/old': '1' });
     await write(ledger, { 'shared/old': '2' });
     await ledger.adopt(staged);
@@ -52,8 +53,7 @@ describe('a staged ledger', () => {
     const { ledger, held } = await openHeld();
     await write(ledger, { 'shared/old': '1' });
     const before = ledger.head();
-    const staged = await ledger.stage();
-    await fill(staged, from);
+    const staged = await stageCopy(ledger, from);
     let told = false;
     ledger.onReplace(() => {
       told = true;
@@ -71,14 +71,11 @@ describe('a staged ledger', () => {
 
   it('is not mixed with one that a crash left behind', async () => {
     const from = await source();
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/old': '1' });
+    const { ledger, disk } = await openWith({ 'shared/old': '1' });
     const left = await ledger.stage();
     await write(left, { 'shared/left-behind': '1' });
     const again = await open(disk);
-    const staged = await again.ledger.stage();
-    await fill(staged, from);
-    await again.ledger.adopt(staged);
+    await again.ledger.adopt(await stageCopy(again.ledger, from));
     assert.deepEqual(await contents(again.ledger), await contents(from));
     assert.deepEqual((await again.ledger.verify()).corrupted, []);
   });
@@ -87,9 +84,7 @@ describe('a staged ledger', () => {
     const from = await source();
     const { ledger } = await open();
     for (let i = 0; i < 40; i++) await write(ledger, { [`shared/old${i}`]: `${i}` });
-    const staged = await ledger.stage();
-    await fill(staged, from);
-    await ledger.adopt(staged);
+    await ledger.adopt(await stageCopy(ledger, from));
     assert.deepEqual(await ledger.read(1, 1e9), []);
     await write(from, { 'shared/more': '1' });
     const newest = await from.read(from.head().index, 1e9);
@@ -102,9 +97,7 @@ describe('a staged ledger', () => {
     const { ledger, disk } = await open();
     for (let i = 0; i < 3000; i++) void write(ledger, { [`shared/old${i}`]: 'x' });
     await ledger.advanced(2999);
-    const staged = await ledger.stage();
-    await fill(staged, from);
-    await ledger.adopt(staged);
+    await ledger.adopt(await stageCopy(ledger, from));
     for (let i = 0; i < 50 && generations(disk).length > 1; i++) await untilIdle();
     assert.deepEqual(generations(disk), ['g/2']);
     assert.deepEqual((await ledger.verify()).corrupted, []);
@@ -112,13 +105,11 @@ describe('a staged ledger', () => {
 
   it('fails transactions that began before the adoption, and tells listeners to forget', async () => {
     const from = await source();
-    const { ledger } = await open();
-    await write(ledger, { 'shared/old': '1' });
+    const { ledger } = await openWith({ 'shared/old': '1' });
     const read = ledger.begin();
     await read.get('shared/old');
     read.put('shared/x', utf8('1'));
-    const staged = await ledger.stage();
-    await fill(staged, from);
+    const staged = await stageCopy(ledger, from);
     let replaced = 0;
     ledger.onReplace(() => {
       replaced += 1;
@@ -148,18 +139,14 @@ describe('a staged ledger', () => {
 
   it('that is discarded leaves no rows', async () => {
     const from = await source();
-    const { ledger, disk } = await open();
-    await write(ledger, { 'shared/old': '1' });
-    const staged = await ledger.stage();
-    await fill(staged, from);
+    const { ledger, disk } = await openWith({ 'shared/old': '1' });
+    const staged = await stageCopy(ledger, from);
     assert.deepEqual(generations(disk), ['g/1', 'g/2']);
     await ledger.discard(staged);
     for (let i = 0; i < 50 && generations(disk).length > 1; i++) await untilIdle();
     assert.deepEqual(generations(disk), ['g/1']);
     assert.equal(await valueAt(ledger, 'shared/old'), '1');
-    const next = await ledger.stage();
-    await fill(next, from);
-    await ledger.adopt(next);
+    await ledger.adopt(await stageCopy(ledger, from));
     assert.deepEqual(ledger.head(), from.head());
   });
 
@@ -176,9 +163,7 @@ describe('a staged ledger', () => {
         const first = await open(disk, (engine) => failingAt(engine, at, when));
         crashed = false;
         try {
-          const staged = await first.ledger.stage();
-          await fill(staged, from);
-          await first.ledger.adopt(staged);
+          await first.ledger.adopt(await stageCopy(first.ledger, from));
           await untilIdle();
           await write(first.ledger, { 'own/probe': '1' });
         } catch {
@@ -201,8 +186,7 @@ describe('a staged ledger', () => {
 });
 
 it('a takeover reads no range that covers the current generation', async () => {
-  const { ledger, disk } = await open();
-  await write(ledger, { 'shared/a': '1' });
+  const { ledger, disk } = await openWith({ 'shared/a': '1' });
   await ledger.close();
   const engine = memoryEngine('raft', disk);
   const follower = await followLedger(engine, testEnv());

@@ -28,15 +28,22 @@ export async function open(
   return { ledger, engine, disk, env };
 }
 
+/** Opens a ledger over a new disk, and writes `entries`. */
+export async function openWith(entries: Readonly<Record<string, string>>): Promise<Opened> {
+  const opened = await open();
+  await write(opened.ledger, entries);
+  return opened;
+}
+
 /** Writes entries in one transaction; `undefined` deletes. */
 export function write(
   ledger: Ledger,
-  entries: Readonly<Record<string, string | undefined>>,
+  entries: Readonly<Record<string, string | Bytes | undefined>>,
 ): Promise<CommitResult> {
   const tx = ledger.begin();
   for (const [key, value] of Object.entries(entries)) {
     if (value === undefined) tx.delete(key);
-    else tx.put(key, utf8(value));
+    else tx.put(key, typeof value === 'string' ? utf8(value) : value);
   }
   return ledger.commit(tx);
 }

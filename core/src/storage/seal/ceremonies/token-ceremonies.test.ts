@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { decrypt, generateKey, readMessage, readPrivateKey } from 'openpgp';
-import { type Bytes, fromBase64, toBase64, utf8 } from '../../../base/bytes.ts';
+import { type Bytes, toBase64, utf8 } from '../../../base/bytes.ts';
 import {
   ATTEMPTS_MAX,
   ATTEMPTS_PER_ADDRESS_MAX,
@@ -12,7 +12,7 @@ import {
 } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { testEnv } from '../../../base/testing/env.ts';
-import { refusal } from '../../../base/testing/refusal.ts';
+import { isRefusal, refusal } from '../../../base/testing/refusal.ts';
 import { SEAL_CONFIG_KEY, SEALED_ROOT_KEY } from '../../barrier/barrier.ts';
 import type { TokenCeremony } from '../ceremonies.ts';
 import { Seal } from '../seal.ts';
@@ -59,11 +59,7 @@ async function node(numbers = { shares: 5, threshold: 3 }, hooks: Partial<Ceremo
   const ceremonies = createCeremonies(deps);
   const { shares } = await seal.initialize({ ...numbers, pgpKeys: [], rootTokenPgpKey: undefined });
   for (const share of shares.slice(0, numbers.threshold)) await seal.unseal(share.slice());
-  const share = (i: number): Bytes => {
-    const one = shares[i];
-    assert.ok(one);
-    return one.slice();
-  };
+  const share = (i: number): Bytes => shares[i]?.slice() ?? assert.fail();
   const logged = (message: string) => env.log.lines.filter((line) => line.message === message);
   return { env, barrier, seal, deps, ceremonies, share, rootTokens, operationTokens, logged };
 }
@@ -73,6 +69,18 @@ const BOTH = [
   ['generate-operation-token', (all: Awaited<ReturnType<typeof node>>) => all.ceremonies.drOperationToken],
 ] as const;
 
+const IDLE = {
+  nonce: '',
+  started: false,
+  progress: 0,
+  required: 3,
+  complete: false,
+  encoded_token: '',
+  encoded_root_token: '',
+  pgp_fingerprint: '',
+  otp: '',
+  otp_length: 28,
+};
 const NO_OTP = { otp: '', pgpKey: '' };
 
 /** Submits shares and returns the last response. */
@@ -82,24 +90,20 @@ async function hand(ceremony: TokenCeremony, nonce: string, shares: readonly Byt
   return last;
 }
 
+/** A node on which the holder has started an attempt. */
+async function begun(name: 'generateRoot' | 'drOperationToken') {
+  const all = await node();
+  const ceremony = all.ceremonies[name];
+  return { all, ceremony, ...(await ceremony.start(NO_OTP, HOLDER)) };
+}
+
 for (const [name, of] of BOTH) {
   const root = name === 'generate-root';
 
   describe(`${name}: the calls of a ceremony`, () => {
     test('idle status has ten fields with their idle values', async () => {
       const all = await node();
-      assert.deepEqual(await of(all).status(), {
-        nonce: '',
-        started: false,
-        progress: 0,
-        required: 3,
-        complete: false,
-        encoded_token: '',
-        encoded_root_token: '',
-        pgp_fingerprint: '',
-        otp: '',
-        otp_length: 28,
-      });
+      assert.deepEqual(await of(all).status(), IDLE);
     });
 
     test('the server generates an OTP and shows it once', async () => {
@@ -128,18 +132,7 @@ for (const [name, of] of BOTH) {
       const all = await node();
       const { nonce, otp } = await of(all).start(NO_OTP, HOLDER);
       const first = await of(all).update(all.share(1), nonce, HOLDER);
-      assert.deepEqual(first, {
-        nonce,
-        started: true,
-        progress: 1,
-        required: 3,
-        complete: false,
-        encoded_token: '',
-        encoded_root_token: '',
-        pgp_fingerprint: '',
-        otp: '',
-        otp_length: 0,
-      });
+      assert.deepEqual(first, { ...IDLE, nonce, started: true, progress: 1, otp_length: 0 });
       assert.equal((await of(all).status()).progress, 1);
       const last = await hand(of(all), nonce, [all.share(4), all.share(0)]);
       assert.deepEqual([last.nonce, last.started, last.progress, last.complete], [nonce, true, 3, true]);
@@ -186,10 +179,9 @@ for (const [name, of] of BOTH) {
       assert.equal(started.otp, '');
       const last = await hand(of(all), started.nonce, [all.share(0), all.share(1), all.share(2)]);
       assert.equal(last.pgp_fingerprint, started.pgp_fingerprint);
+      const message = await readMessage({ binaryMessage: Uint8Array.fromBase64(last.encoded_token) });
       const opened = await decrypt({
-        message: await readMessage({
-          binaryMessage: new Uint8Array(fromBase64(last.encoded_token) ?? new Uint8Array()),
-        }),
+        message,
         decryptionKeys: await readPrivateKey({ binaryKey: pair.privateKey.write() }),
       });
       assert.deepEqual([opened.data], root ? all.rootTokens : all.operationTokens);
@@ -375,9 +367,7 @@ describe('the one slot of both ceremonies', () => {
 
 describe('invalid shares from an outsider who knows the nonce', () => {
   test('do not keep the holders from completing, whenever they arrive', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.drOperationToken;
-    const { nonce, otp } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce, otp } = await begun('drOperationToken');
     const garbage = (address = ATTACKER) =>
       ceremony.update(all.env.entropy.bytes(33), nonce, address).catch(() => undefined);
     let last: string | undefined;
@@ -391,9 +381,7 @@ describe('invalid shares from an outsider who knows the nonce', () => {
 
   test('in any position between the shares still give the token to the third valid share', async () => {
     for (let position = 0; position <= 3; position++) {
-      const all = await node();
-      const ceremony = all.ceremonies.generateRoot;
-      const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+      const { all, ceremony, nonce } = await begun('generateRoot');
       const calls = [0, 1, 2].map((i) => all.share(i));
       calls.splice(position, 0, new Uint8Array(33).fill(200));
       let completed = false;
@@ -407,9 +395,7 @@ describe('invalid shares from an outsider who knows the nonce', () => {
   });
 
   test('a holder who resubmits the same share after the count restarted is not refused', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.generateRoot;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce } = await begun('generateRoot');
     await ceremony.update(all.share(0), nonce, HOLDER);
     await ceremony.update(new Uint8Array(33).fill(1), nonce, ATTACKER);
     await assert.rejects(ceremony.update(new Uint8Array(33).fill(2), nonce, ATTACKER), refusal(400, ABORTED));
@@ -419,9 +405,7 @@ describe('invalid shares from an outsider who knows the nonce', () => {
   });
 
   test('one share submitted many times never counts as several', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.generateRoot;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce } = await begun('generateRoot');
     for (let n = 0; n < 10; n++) {
       await ceremony.update(all.share(0), nonce, HOLDER).catch(() => undefined);
       await ceremony.update(new Uint8Array(33).fill(n + 1), nonce, ATTACKER).catch(() => undefined);
@@ -430,19 +414,11 @@ describe('invalid shares from an outsider who knows the nonce', () => {
   });
 
   test('are refused with 429 beyond a limit per address, while valid shares from that address pass', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.drOperationToken;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce } = await begun('drOperationToken');
     const garbage = () => ceremony.update(all.env.entropy.bytes(33), nonce, ATTACKER);
     for (let n = 0; n < WRONG_SHARES_PER_ADDRESS_MAX; n++) await garbage().catch(() => undefined);
     const before = await ceremony.status();
-    await assert.rejects(
-      garbage(),
-      (error) =>
-        error instanceof Refusal &&
-        error.status === 429 &&
-        error.errors[0] === 'too many wrong key shares; try again in 60 seconds',
-    );
+    await assert.rejects(garbage(), refusal(429, 'too many wrong key shares; try again in 60 seconds'));
     assert.deepEqual(await ceremony.status(), before, 'it does not count');
     let complete = false;
     for (const i of [0, 1, 2]) {
@@ -457,9 +433,7 @@ describe('invalid shares from an outsider who knows the nonce', () => {
   });
 
   test('from many addresses hit the global limit, and use bounded memory', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.drOperationToken;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce } = await begun('drOperationToken');
     const refused = { 400: 0, 429: 0 };
     for (let n = 0; n < WRONG_SHARES_MAX + 100; n++) {
       const address = `2001:db8::${n.toString(16)}`;
@@ -506,7 +480,7 @@ describe('an outsider who starts and cancels repeatedly', () => {
       await ceremony.start(NO_OTP, `2001:db8::${n.toString(16)}`);
       ceremony.cancel({ nonce: '', remoteAddress: `2001:db8::${n.toString(16)}` });
     }
-    await assert.rejects(ceremony.start(NO_OTP, ATTACKER), (error: Refusal) => error.status === 429);
+    await assert.rejects(ceremony.start(NO_OTP, ATTACKER), isRefusal(429));
   });
 
   test("is admitted again when the global limit's interval is over", async () => {
@@ -516,15 +490,13 @@ describe('an outsider who starts and cancels repeatedly', () => {
       const { nonce } = await ceremony.start(NO_OTP, `2001:db8::${n.toString(16)}`);
       ceremony.cancel({ nonce, remoteAddress: HOLDER });
     }
-    await assert.rejects(ceremony.start(NO_OTP, HOLDER), (error: Refusal) => error.status === 429);
+    await assert.rejects(ceremony.start(NO_OTP, HOLDER), isRefusal(429));
     await all.env.clock.advance(CEREMONY_WINDOW_MS);
     assert.equal((await ceremony.start(NO_OTP, HOLDER)).started, true);
   });
 
   test('cannot cancel another attempt than the one that is named', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.generateRoot;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { ceremony, nonce } = await begun('generateRoot');
     assert.throws(
       () => ceremony.cancel({ nonce: 'of yesterday', remoteAddress: HOLDER }),
       refusal(400, `incorrect nonce supplied; nonce for this root generation operation is "${nonce}"`),
@@ -540,12 +512,9 @@ describe('an outsider who starts and cancels repeatedly', () => {
       await rekey.start(options, HOLDER);
       rekey.cancel({ nonce: '', remoteAddress: ATTACKER });
     }
-    await assert.rejects(rekey.start(options, HOLDER), (error: Refusal) => error.status === 429);
+    await assert.rejects(rekey.start(options, HOLDER), isRefusal(429));
     const { nonce } = await rekey.start(options, '192.0.2.2');
-    assert.throws(
-      () => rekey.cancel({ nonce: '', remoteAddress: ATTACKER }),
-      (error: Refusal) => error.status === 429,
-    );
+    assert.throws(() => rekey.cancel({ nonce: '', remoteAddress: ATTACKER }), isRefusal(429));
     assert.throws(
       () => rekey.cancel({ nonce: 'x', remoteAddress: HOLDER }),
       refusal(400, `incorrect nonce supplied; nonce for this rekey operation is "${nonce}"`),
@@ -557,9 +526,7 @@ describe('an outsider who starts and cancels repeatedly', () => {
 
 describe('submitted valid shares', () => {
   test('are forgotten after a day without another', async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.generateRoot;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce } = await begun('generateRoot');
     await hand(ceremony, nonce, [all.share(0), all.share(1)]);
     await all.env.clock.advance(COLLECTED_SHARES_MS_MAX + 1);
     const { progress, complete } = await ceremony.update(all.share(2), nonce, HOLDER);
@@ -567,16 +534,10 @@ describe('submitted valid shares', () => {
   });
 
   test("are invalid when the cluster's shares are replaced meanwhile", async () => {
-    const all = await node();
-    const ceremony = all.ceremonies.generateRoot;
-    const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+    const { all, ceremony, nonce } = await begun('generateRoot');
     await hand(ceremony, nonce, [all.share(0), all.share(1)]);
-    await all.barrier.transact(async (tx) => {
-      tx.put(
-        SEAL_CONFIG_KEY,
-        utf8(JSON.stringify({ type: 'shamir', shares: 5, threshold: 3, nonce: 'new', fingerprints: [] })),
-      );
-    });
+    const config = { type: 'shamir', shares: 5, threshold: 3, nonce: 'new', fingerprints: [] };
+    await all.barrier.transact(async (tx) => tx.put(SEAL_CONFIG_KEY, utf8(JSON.stringify(config))));
     const { progress } = await ceremony.update(all.share(2), nonce, HOLDER);
     assert.equal(progress, 1);
     assert.deepEqual(all.rootTokens, []);
@@ -621,9 +582,7 @@ describe('shares forged by an attacker with write access to the storage', () => 
 });
 
 test('the last key holder can leave the encoded token for the starter, until the role changes', async () => {
-  const all = await node();
-  const ceremony = all.ceremonies.drOperationToken;
-  const { nonce } = await ceremony.start(NO_OTP, HOLDER);
+  const { all, ceremony, nonce } = await begun('drOperationToken');
   await hand(ceremony, nonce, [all.share(0), all.share(1)]);
   const { encoded_token } = await ceremony.update(all.share(2), nonce, HOLDER, true);
   assert.deepEqual((await ceremony.status()).last_attempt, { nonce, outcome: 'completed', encoded_token });

@@ -23,6 +23,6 @@ let prefixes = 0;
 for (const { name, type, etcd } of sites) {
   engineConformance(`${type} on ${name}`, async () => {
     const prefix = `test-${prefixes++}/`;
-    return { open: async () => openEtcdEngine(etcd.client, { type, prefix }), remove: async () => undefined };
+    return { open: async () => openEtcdEngine(etcd.client, { type, prefix }) };
   });
 }

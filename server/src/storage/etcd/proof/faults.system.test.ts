@@ -41,21 +41,18 @@ async function leaderOf({ endpoints, client }: TestCluster): Promise<number | fa
   return index >= 0 && index;
 }
 
-test("a commit beyond etcd's default limits, with a value of 16 MiB, is stored whole", async () => {
+test("a commit beyond etcd's default limits, with a value of 16 MiB, is stored whole", async (t) => {
   const large = new Uint8Array(16 * MIB).fill(7);
   const writes = [
     { key: 'large', value: large },
     ...Array.from({ length: 5000 }, (_, i) => ({ key: `k${i}`, value: utf8('v') })),
   ];
   const single = await startEtcd(needEtcd());
-  try {
-    const other = openEtcdEngine(single.client, { type: 'etcd' });
-    await other.commit(writes, await other.acquire());
-    assert.ok(Buffer.from(large).equals((await other.get('large')) ?? Buffer.of()));
-    assert.equal((await other.range({ from: 'k', to: 'l', limit: 4096 })).length, 4096);
-  } finally {
-    await single.stop();
-  }
+  t.after(() => single.stop());
+  const other = openEtcdEngine(single.client, { type: 'etcd' });
+  await other.commit(writes, await other.acquire());
+  assert.ok(Buffer.from(large).equals((await other.get('large')) ?? Buffer.of()));
+  assert.equal((await other.range({ from: 'k', to: 'l', limit: 4096 })).length, 4096);
 });
 
 test('maintenance clears the alarm, stops writes before the quota, and accepts them again after deletions', async (t) => {
@@ -111,19 +108,16 @@ for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
     const client = new EtcdClient(
       etcd.endpoints.map((endpoint, i) => ({ ...endpoint, local: i === victim })),
     );
-    try {
-      const writer = openEtcdEngine(client, { type: 'etcd' });
-      const token = await writer.acquire();
-      const lease = await etcdLeaser(client, { clock: systemClock() }).acquire(NODE);
-      etcd.signal(victim, signal);
-      const [renewed] = await Promise.all([
-        lease?.renew(),
-        writer.commit([{ key: 'k', value: utf8('v') }], token),
-      ]);
-      assert.equal(renewed, true);
-      assert.deepEqual(await writer.get('k'), utf8('v'));
-    } finally {
-      client.close();
-    }
+    t.after(() => client.close());
+    const writer = openEtcdEngine(client, { type: 'etcd' });
+    const token = await writer.acquire();
+    const lease = await etcdLeaser(client, { clock: systemClock() }).acquire(NODE);
+    etcd.signal(victim, signal);
+    const [renewed] = await Promise.all([
+      lease?.renew(),
+      writer.commit([{ key: 'k', value: utf8('v') }], token),
+    ]);
+    assert.equal(renewed, true);
+    assert.deepEqual(await writer.get('k'), utf8('v'));
   });
 }

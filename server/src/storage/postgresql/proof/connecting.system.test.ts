@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import { utf8 } from '@holdfast/core/base/bytes';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { probeWitness } from '@holdfast/core/replication/dr/witness/probe';
@@ -20,10 +20,7 @@ import { postgresqlLeaser } from '../leaser.ts';
 import { openPostgresqlEngine } from '../open.ts';
 import { prepareTables } from '../tables.ts';
 
-let server: PostgresqlServer;
-before(async () => {
-  server = await PostgresqlServer.start();
-});
+const server = await PostgresqlServer.start();
 after(() => server[Symbol.asyncDispose]());
 
 /** Writes and reads through an address. Returns the warnings that were logged. */
@@ -77,13 +74,10 @@ test('a start waits for the database, logs that, and gives up after the configur
     /cannot open the storage: cannot reach the database at 127\.0\.0\.1:\d+: .*ECONNREFUSED/,
   );
   await server.stop('fast');
-  let waited: () => void = () => undefined;
-  const waiting = new Promise<void>((resolve) => {
-    waited = resolve;
-  });
+  const waiting = Promise.withResolvers<void>();
   const { log } = systemEnv();
-  const opening = openPostgresqlEngine(databaseConfig(server.url()), { log, waiting: waited });
-  await waiting;
+  const opening = openPostgresqlEngine(databaseConfig(server.url()), { log, waiting: waiting.resolve });
+  await waiting.promise;
   await server.start();
   await (await opening).close();
   assert.equal(log.lines.filter(({ message }) => message === 'waiting for the database').length, 1);

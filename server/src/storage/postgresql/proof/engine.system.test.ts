@@ -1,22 +1,14 @@
-import { after, before } from 'node:test';
+import { after } from 'node:test';
 import { engineConformance } from '@holdfast/core/storage/engine/testing/conformance';
 import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-server.ts';
 import { openPostgresqlEngine } from '../open.ts';
 
-let server: PostgresqlServer;
-before(async () => {
-  server = await PostgresqlServer.start();
-});
+const server = await PostgresqlServer.start();
 after(() => server[Symbol.asyncDispose]());
 
 let tables = 0;
 
 engineConformance('postgresql', async () => {
   const table = `store ${tables++}`;
-  return {
-    open: () => openPostgresqlEngine(databaseConfig(server.url('?sslmode=disable'), { table })),
-    async remove() {
-      await server.sql(`DROP TABLE "${table}"`);
-    },
-  };
+  return { open: () => openPostgresqlEngine(databaseConfig(server.url('?sslmode=disable'), { table })) };
 });

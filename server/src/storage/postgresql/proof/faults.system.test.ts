@@ -1,6 +1,6 @@
 /** Database faults: no acknowledged write is lost silently, and nothing is written twice. */
 import assert from 'node:assert/strict';
-import { after, afterEach, before, beforeEach, test } from 'node:test';
+import { after, afterEach, beforeEach, test } from 'node:test';
 import { text, utf8 } from '@holdfast/core/base/bytes';
 import { FencedError, type FencingToken, NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { until } from '../../../../../tools/cluster/node.ts';
@@ -9,15 +9,12 @@ import { databaseConfig, PostgresqlServer } from '../../testing/postgresql-serve
 import type { PostgresqlEngine } from '../engine.ts';
 import { openPostgresqlEngine } from '../open.ts';
 
-let server: PostgresqlServer;
 let engine: PostgresqlEngine;
 let fence: FencingToken;
 let table: string;
 let tables = 0;
 
-before(async () => {
-  server = await PostgresqlServer.start();
-});
+const server = await PostgresqlServer.start();
 after(() => server[Symbol.asyncDispose]());
 
 beforeEach(async () => {

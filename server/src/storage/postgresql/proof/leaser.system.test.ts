@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
-import { after, before, test } from 'node:test';
+import { after, test } from 'node:test';
 import { LEASE_MS } from '@holdfast/core/base/limits';
 import type { NodeInfo } from '@holdfast/core/model/ha/nodes';
 import { until } from '../../../../../tools/cluster/node.ts';
@@ -11,12 +11,9 @@ import { type PostgresqlLeaser, postgresqlLeaser } from '../leaser.ts';
 import { openPostgresqlEngine } from '../open.ts';
 
 const clock = systemClock();
-let server: PostgresqlServer;
 let tables = 0;
 
-before(async () => {
-  server = await PostgresqlServer.start();
-});
+const server = await PostgresqlServer.start();
 after(() => server[Symbol.asyncDispose]());
 
 const info = (id: string): NodeInfo => ({
