@@ -271,12 +271,8 @@ function reasonOf(cause: unknown): string {
 const LINE_BREAK = 10;
 
 async function lastByte(path: string, size: number): Promise<number | undefined> {
-  const file = await open(path, 'r').catch(() => undefined);
+  await using file = await open(path, 'r').catch(() => undefined);
   if (file === undefined) return undefined;
-  try {
-    const { bytesRead, buffer } = await file.read(Buffer.alloc(1), 0, 1, size - 1);
-    return bytesRead === 1 ? buffer[0] : undefined;
-  } finally {
-    await file.close();
-  }
+  const { bytesRead, buffer } = await file.read(Buffer.alloc(1), 0, 1, size - 1);
+  return bytesRead === 1 ? buffer[0] : undefined;
 }

@@ -7,6 +7,7 @@ import type { Content, Destination, StoredFile } from '@holdfast/core/backup/dep
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { isInsideAny, resolveExistingPart } from '../audit/target.ts';
+import { syncPath } from '../process/durable-file.ts';
 import { makeFolder } from '../process/make-folder.ts';
 import { isOverQuota, QUOTA_EXCEEDED } from '../process/quota-error.ts';
 import { writeInBatches } from '../snapshot/batches.ts';
@@ -42,8 +43,7 @@ export async function folderDestination(
       } finally {
         await rm(partial, { force: true });
       }
-      await using directory = await open(folder, 'r');
-      await directory.sync();
+      await syncPath(folder);
     },
     get: ({ name }) => createReadStream(join(folder, name), { highWaterMark: READ_BYTES }),
     delete: (name) => rm(join(folder, name), { force: true }),

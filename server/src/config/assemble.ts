@@ -74,7 +74,7 @@ export function assemble(
   const defaultLeaseTtlMs = settings.defaultLeaseTtlMs?.value || LEASE_TTL_MS;
   const maxLeaseTtlMs = settings.maxLeaseTtlMs?.value || LEASE_TTL_MS;
   if (defaultLeaseTtlMs > maxLeaseTtlMs) {
-    findings.problemAt(
+    findings.problem(
       settings.defaultLeaseTtlMs?.place ?? settings.maxLeaseTtlMs?.place,
       `"default_lease_ttl" (${defaultLeaseTtlMs / 1000}s) is longer than "max_lease_ttl" (${maxLeaseTtlMs / 1000}s)`,
     );
@@ -248,7 +248,7 @@ function addressesOf(
     const url = parseAddress(bare ? `https://${text}` : text);
     if (url === undefined) {
       const what = variable ?? `"${setting}"`;
-      findings.problemAt(
+      findings.problem(
         variable === undefined ? placed?.place : undefined,
         `${what} must be a URL such as "https://vault.example.com:8200", not "${text}"`,
       );

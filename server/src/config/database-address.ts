@@ -8,6 +8,7 @@ import { userInfo } from 'node:os';
 import type { SecureVersion } from 'node:tls';
 import { undefinedOnError } from '@holdfast/api/values';
 import { AMBIGUOUS_URL, isAmbiguousUrl } from '@holdfast/core/base/database-url';
+import type { Environment } from './assemble.ts';
 
 export const TLS_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type TlsMode = (typeof TLS_MODES)[number];
@@ -52,7 +53,6 @@ export type DatabaseAddress = {
   readonly options: string | undefined;
 };
 
-type Environment = Readonly<Record<string, string | undefined>>;
 type Settings = Readonly<Record<string, string | undefined>>;
 
 const PORT = 5432;

@@ -1,4 +1,7 @@
 /** The settings of `storage "postgresql"`. */
+
+import { messageOf } from '@holdfast/api/values';
+import type { Environment } from './assemble.ts';
 import type { BlockReader } from './block-reader.ts';
 import { type DatabaseAddress, parseDatabaseAddress } from './database-address.ts';
 import type { Findings, Positioned, SourcePosition } from './findings.ts';
@@ -56,7 +59,7 @@ export function withAddress(
 /** Resolves the database's configuration. As in Vault, the environment overrides the file's address. */
 export function databaseOf(
   stanza: { readonly place: SourcePosition; readonly database: DatabaseStanza },
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Environment,
   findings: Findings,
 ): PostgresqlConfig | undefined {
   const { connectionUrl, ...database } = stanza.database;
@@ -73,9 +76,8 @@ export function databaseOf(
     return withAddress(database, parseDatabaseAddress(text, environment));
   } catch (error) {
     const what = variable === undefined ? '"connection_url"' : 'VAULT_PG_CONNECTION_URL';
-    const message = `${what} cannot be used: ${(error as Error).message}`;
-    if (variable === undefined) findings.problem(connectionUrl?.place ?? stanza.place, message);
-    else findings.generalProblem(message);
+    const place = variable === undefined ? (connectionUrl?.place ?? stanza.place) : undefined;
+    findings.problem(place, `${what} cannot be used: ${messageOf(error)}`);
     return undefined;
   }
 }

@@ -1,8 +1,8 @@
 /** Parses the settings and variables of `storage "etcd"`, which are Vault's. `witness "etcd"` uses the same connection settings. */
+
+import type { Environment } from './assemble.ts';
 import type { BlockReader } from './block-reader.ts';
 import type { Findings, SourcePosition } from './findings.ts';
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 export type EtcdAddress =
   | { readonly kind: 'tcp'; readonly host: string; readonly port: number; readonly tls: boolean }

@@ -34,22 +34,17 @@ export class Findings {
   readonly #needless = new Set<string>();
 
   /** Records a mistake, which stops the start. */
-  problem(place: SourcePosition, message: string): void {
-    this.#problems.push({ place, text: `${positionText(place)}: ${message}` });
+  problem(place: SourcePosition | undefined, message: string): void {
+    this.#problems.push({ place, text: located(place, message) });
   }
 
   /** Records a mistake without a position: something is missing, or a flag or environment variable is wrong. */
   generalProblem(message: string): void {
-    this.#problems.push({ place: undefined, text: message });
-  }
-
-  problemAt(place: SourcePosition | undefined, message: string): void {
-    if (place === undefined) this.generalProblem(message);
-    else this.problem(place, message);
+    this.problem(undefined, message);
   }
 
   warning(place: SourcePosition, message: string): void {
-    this.#warnings.push(`${positionText(place)}: ${message}`);
+    this.#warnings.push(located(place, message));
   }
 
   /**
@@ -57,7 +52,7 @@ export class Findings {
    * start with it. An initialized one only warns, because it may have to serve in a disaster.
    */
   unavailable(place: SourcePosition | undefined, message: string): void {
-    const text = place === undefined ? message : `${positionText(place)}: ${message}`;
+    const text = located(place, message);
     this.#warnings.push(text);
     this.#unobeyed.push(text);
   }
@@ -90,16 +85,15 @@ export class Findings {
   stopOnProblems(): void {
     if (this.#problems.length === 0) return;
     const files = [...new Set(this.#problems.map(({ place }) => place?.file))];
-    const order = ({ place }: { readonly place: SourcePosition | undefined }): readonly number[] => [
-      files.indexOf(place?.file),
-      place?.line ?? 0,
-      place?.column ?? 0,
-    ];
-    const sorted = this.#problems.toSorted((a, b) => {
-      const [fileA = 0, lineA = 0, columnA = 0] = order(a);
-      const [fileB = 0, lineB = 0, columnB = 0] = order(b);
-      return fileA - fileB || lineA - lineB || columnA - columnB;
-    });
+    const sorted = this.#problems.toSorted(
+      ({ place: a }, { place: b }) =>
+        files.indexOf(a?.file) - files.indexOf(b?.file) ||
+        (a && b ? a.line - b.line || a.column - b.column : 0),
+    );
     throw new ConfigError(sorted.map(({ text }) => text));
   }
+}
+
+function located(place: SourcePosition | undefined, message: string): string {
+  return place === undefined ? message : `${positionText(place)}: ${message}`;
 }

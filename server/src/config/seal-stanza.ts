@@ -170,10 +170,10 @@ function checkCombination(stanzas: readonly SealStanza[], multiseal: boolean, fi
   const enabled = auto.filter(({ disabled }) => !disabled);
   const shamir = stanzas.find(({ type, disabled }) => type === 'shamir' && !disabled);
   if (shamir !== undefined && enabled.length > 0)
-    findings.problemAt(shamir.place, 'seal "shamir" cannot be combined with an enabled auto seal');
+    findings.problem(shamir.place, 'seal "shamir" cannot be combined with an enabled auto seal');
   const excess = enabled[multiseal ? ENABLED_SEALS_MAX : 1];
   if (excess !== undefined) {
-    findings.problemAt(
+    findings.problem(
       excess.place,
       multiseal
         ? `at most ${ENABLED_SEALS_MAX} seals can be enabled`
@@ -183,9 +183,9 @@ function checkCombination(stanzas: readonly SealStanza[], multiseal: boolean, fi
   }
   for (const [at, { name, place, priority, disabled }] of auto.entries()) {
     if (auto.slice(0, at).some((earlier) => earlier.name === name))
-      findings.problemAt(place, `two seals are named "${name}": give each its own "name"`);
+      findings.problem(place, `two seals are named "${name}": give each its own "name"`);
     if (enabled.length > 1 && !disabled && priority === undefined)
-      findings.problemAt(place, `seal "${name}" needs "priority", because several seals are enabled`);
+      findings.problem(place, `seal "${name}" needs "priority", because several seals are enabled`);
   }
 }
 
@@ -219,7 +219,7 @@ function serviceOf(
     if (disabled && at !== undefined)
       findings.warning(at, `the disabled seal "${type}" cannot be used: ${text}`);
     else if (lacksFile) findings.unavailable(at, `seal "${type}": ${text}`);
-    else findings.problemAt(at, `seal "${type}": ${text}`);
+    else findings.problem(at, `seal "${type}": ${text}`);
   }
   return {
     facts: service.facts,

@@ -93,7 +93,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings, 
   // Vault's internal name for the setting, which it accepts too.
   const rawEndpointOld = reader.bool('enable_raw_endpoint');
   const settings = {
-    storage: readStorages(reader, findings),
+    storage: readStorages(reader),
     witness: readWitness(reader),
     listeners: reader
       .blocks('listener', 1)
@@ -107,14 +107,14 @@ export function readSettings(file: string, root: HclObject, findings: Findings, 
     initialize: readInitialize(reader),
     hooks: readHooks(reader),
     clusterName: reader.string('cluster_name'),
-    apiLevel: readApiLevel(reader, findings),
+    apiLevel: readApiLevel(reader),
     ui: reader.bool('ui'),
     defaultLeaseTtlMs: reader.duration('default_lease_ttl'),
     maxLeaseTtlMs: reader.duration('max_lease_ttl'),
     defaultMaxRequestMs: reader.duration('default_max_request_duration'),
     requestWorkers: reader.int('request_workers', 0, REQUEST_WORKERS_MAX),
-    logLevel: parsed(reader.string('log_level'), parseLogLevel, 'log_level', LOG_LEVELS, findings),
-    logFormat: parsed(reader.string('log_format'), parseLogFormat, 'log_format', LOG_FORMATS, findings),
+    logLevel: parsed(reader, 'log_level', parseLogLevel, LOG_LEVELS),
+    logFormat: parsed(reader, 'log_format', parseLogFormat, LOG_FORMATS),
     logFile: reader.string('log_file'),
     logRotateBytes: reader.int('log_rotate_bytes', 0),
     logRotateMs: reader.duration('log_rotate_duration'),
@@ -131,7 +131,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings, 
     rawStorageEndpoint: rawEndpoint ?? rawEndpointOld,
     responseHeaderHostname: reader.bool('enable_response_header_hostname'),
     responseHeaderRaftNodeId: reader.bool('enable_response_header_raft_node_id'),
-    unauthenticatedAccess: readGroups(reader, findings),
+    unauthenticatedAccess: readGroups(reader),
     pluginDirectory: reader.string('plugin_directory'),
     pluginTmpdir: reader.given('plugin_tmpdir'),
     pluginEnvironment: reader.list('plugin_environment'),
@@ -141,7 +141,7 @@ export function readSettings(file: string, root: HclObject, findings: Findings, 
     telemetry: optional(reader.block('telemetry'), readTelemetry),
     replication: optional(reader.block('replication'), readReplication),
     fence: optional(reader.block('fence'), readFence),
-    userLockout: readLockouts(reader, findings),
+    userLockout: readLockouts(reader),
   };
   for (const [name, why] of Object.entries(IGNORED)) reader.ignored(name, why);
   for (const name of NEEDLESS) reader.needless(name);
@@ -192,20 +192,21 @@ export function mergeSettings(earlier: Settings, later: Settings): Settings {
   };
 }
 
-function readStorages(reader: BlockReader, findings: Findings): StorageStanza | undefined {
+function readStorages(reader: BlockReader): StorageStanza | undefined {
   const all = ['storage', 'backend'].flatMap((name) =>
     reader.blocks(name, 1).map((block) => ({ name, block })),
   );
   const [first, second] = all;
-  if (second !== undefined) findings.problem(second.block.place, 'only one storage block is permitted');
+  if (second !== undefined)
+    reader.findings.problem(second.block.place, 'only one storage block is permitted');
   return first && readStorage(first.name, first.block, reader);
 }
 
 /** Terraform's provider crashes on a version that it cannot parse. */
-function readApiLevel(reader: BlockReader, findings: Findings): Positioned<string> | undefined {
+function readApiLevel(reader: BlockReader): Positioned<string> | undefined {
   const level = reader.given('vault_api_level');
   if (level !== undefined && !/^(?:0|[1-9]\d{0,3})(?:\.(?:0|[1-9]\d{0,3})){2}(?:\+ent)?$/.test(level.value)) {
-    findings.problem(
+    reader.findings.problem(
       level.place,
       `"vault_api_level" must be a version such as "1.18.3" or "2.0.1+ent", not "${level.value}"`,
     );
@@ -213,12 +214,12 @@ function readApiLevel(reader: BlockReader, findings: Findings): Positioned<strin
   return level;
 }
 
-function readGroups(reader: BlockReader, findings: Findings): Positioned<readonly string[]> | undefined {
+function readGroups(reader: BlockReader): Positioned<readonly string[]> | undefined {
   const groups = reader.list('enable_unauthenticated_access');
   for (const group of groups?.value ?? []) {
     if (!UNAUTHENTICATED_GROUPS.some((known) => known === group)) {
-      findings.problem(
-        groups?.place ?? { file: reader.file, line: 1, column: 1 },
+      reader.findings.problem(
+        groups?.place,
         `"enable_unauthenticated_access": unknown group "${group}"${didYouMean(group, UNAUTHENTICATED_GROUPS)}`,
       );
     }
@@ -227,16 +228,16 @@ function readGroups(reader: BlockReader, findings: Findings): Positioned<readonl
 }
 
 function parsed<T>(
-  text: Positioned<string> | undefined,
-  parse: (text: string) => T | undefined,
+  reader: BlockReader,
   name: string,
+  parse: (text: string) => T | undefined,
   options: readonly string[],
-  findings: Findings,
 ): Positioned<T> | undefined {
+  const text = reader.string(name);
   if (text === undefined) return undefined;
   const value = parse(text.value);
   if (value !== undefined) return { value, place: text.place };
-  findings.problem(
+  reader.findings.problem(
     text.place,
     `"${name}" must be one of ${options.join(', ')}, not "${text.value}"${didYouMean(text.value, options)}`,
   );
@@ -257,17 +258,13 @@ function optional<T>(reader: BlockReader | undefined, read: (reader: BlockReader
   return reader && read(reader);
 }
 
-function either(
-  a: Positioned<boolean> | undefined,
-  b: Positioned<boolean> | undefined,
-): Positioned<boolean> | undefined {
+type Given<T> = Positioned<T> | undefined;
+
+function either(a: Given<boolean>, b: Given<boolean>): Given<boolean> {
   return a?.value === true ? a : (b ?? a);
 }
 
-function longer(
-  a: Positioned<number> | undefined,
-  b: Positioned<number> | undefined,
-): Positioned<number> | undefined {
+function longer(a: Given<number>, b: Given<number>): Given<number> {
   if (a === undefined || b === undefined) return b ?? a;
   return b.value >= a.value ? b : a;
 }
@@ -276,19 +273,19 @@ function longer(
 const TYPES: readonly string[] = ['all', 'approle', 'userpass', 'ldap'];
 
 /** The `user_lockout` stanzas: when users are locked out after wrong passwords, by type of auth method. */
-function readLockouts(reader: BlockReader, findings: Findings): LockoutStanzas | undefined {
+function readLockouts(reader: BlockReader): LockoutStanzas | undefined {
   const stanzas: Record<string, LockoutStanzas[string]> = {};
   for (const block of reader.blocks('user_lockout', 1)) {
     const type = (block.labels[0] ?? '').toLowerCase();
     if (!TYPES.includes(type)) {
       const known = TYPES.join(', ');
-      findings.problem(
+      reader.findings.problem(
         block.place,
         `"user_lockout" is for one of ${known}, not for "${type}"${didYouMean(type, TYPES)}`,
       );
       continue;
     }
-    const inner = new BlockReader(reader.file, block.body, ` in user_lockout "${type}"`, findings);
+    const inner = new BlockReader(reader.file, block.body, ` in user_lockout "${type}"`, reader.findings);
     const threshold = inner.int('lockout_threshold', 0)?.value;
     const durationMs = inner.duration('lockout_duration')?.value;
     const counterResetMs = inner.duration('lockout_counter_reset')?.value;

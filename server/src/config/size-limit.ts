@@ -27,7 +27,7 @@ export function auditLimitOf(
   if (percent > 0 && percent <= PERCENT_MAX) return { percent };
   if (bytes >= BYTES_MIN) return { bytes };
   if (bytes !== 0)
-    findings.problemAt(
+    findings.problem(
       variable ? undefined : setting?.place,
       `${variable ? AUDIT_LIMIT.variable : `"${AUDIT_LIMIT.setting}"`} must be a size from "1MiB", a percentage up to "${PERCENT_MAX}%", or 0, not "${text}"`,
     );

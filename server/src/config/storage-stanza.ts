@@ -100,27 +100,24 @@ export function readStorage(
     return undefined;
   }
   const reader = root.inner(block.body, ` in ${name} "${type}"`);
-  const apiAddr = reader.string('redirect_addr') ?? reader.string('advertise_addr');
-  reader.string('advertise_addr');
-  const common = {
+  const [redirectAddr, advertiseAddr] = [reader.string('redirect_addr'), reader.string('advertise_addr')];
+  const stanza = {
     place: block.place,
     type,
-    apiAddr,
+    apiAddr: redirectAddr ?? advertiseAddr,
     clusterAddr: reader.string('cluster_addr'),
     disableClustering: reader.bool('disable_clustering'),
+    database: type === 'postgresql' ? readDatabase(reader) : undefined,
+    etcd: type === 'etcd' ? readEtcd(reader) : undefined,
+    raft: type === 'raft' ? readRaft(reader) : undefined,
+    path: type === 'file' || type === 'raft' ? reader.string('path') : undefined,
+    nodeId: type === 'raft' ? reader.string('node_id') : undefined,
+    entryBytesMax: readEntryLimit(reader, type),
   };
-  let path: Positioned<string> | undefined;
-  let nodeId: Positioned<string> | undefined;
-  const database = type === 'postgresql' ? readDatabase(reader) : undefined;
-  const etcd = type === 'etcd' ? readEtcd(reader) : undefined;
-  const raft = type === 'raft' ? readRaft(reader) : undefined;
-  if (type === 'file' || type === 'raft') path = reader.string('path');
-  if (type === 'raft') nodeId = reader.string('node_id');
   if (type === 'file')
     reader.ignored('file_permissions', "files are always accessible only to the server's user");
-  const entryBytesMax = readEntryLimit(reader, type);
   reader.finish();
-  return { ...common, entryBytesMax, path, nodeId, raft, database, etcd };
+  return stanza;
 }
 
 function readEntryLimit(reader: BlockReader, type: StorageStanza['type']): number | undefined {

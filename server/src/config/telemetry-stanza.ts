@@ -89,7 +89,7 @@ function readFilter(reader: BlockReader): MetricsFilter | undefined {
   const given = reader.list('prefix_filter');
   const wrong = given?.value.find((rule) => !/^[+-]/.test(rule));
   if (wrong !== undefined) {
-    reader.findings.problemAt(given?.place, `"prefix_filter": "${wrong}" must begin with "+" or "-"`);
+    reader.findings.problem(given?.place, `"prefix_filter": "${wrong}" must begin with "+" or "-"`);
   }
   const rules = (given?.value ?? []).map((rule) => ({ prefix: rule.slice(1), keeps: rule[0] === '+' }));
   return rules.length === 0 && keepsOthers ? undefined : { rules, keepsOthers };

@@ -8,7 +8,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@holdfast/api/values';
-import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import {
@@ -35,7 +34,7 @@ import { isUnfinished, UNFINISHED } from '@holdfast/core/storage/seal/self-init-
 import type { PostgresqlConfig } from '../config/database-stanza.ts';
 import type { EtcdConfig } from '../config/etcd-stanza.ts';
 import type { ServerConfig } from '../config/server-config.ts';
-import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { sha256 } from '../crypto/symmetric.ts';
 import { hasMember } from '../raft/member/directory.ts';
 import { openStore } from '../raft/open.ts';
 import { openDiskVolume } from '../storage/disk-volume.ts';
@@ -230,8 +229,4 @@ async function currentOf(engine: Rows): Promise<number | undefined> {
   if ((await engine.get(COPY_ROW)) !== undefined)
     throw new Fault('"operator migrate" has not finished its copy into this storage: run it again');
   return readCurrent(engine, sha256);
-}
-
-function sha256(message: Bytes): Bytes {
-  return nodeCrypto().sha256(message);
 }

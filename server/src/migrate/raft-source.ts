@@ -1,7 +1,6 @@
 /** The directory of a stopped Raft member as the source of a migration. The member is not modified. */
 import { constants, cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { lastReachableCommit } from '@holdfast/core/cluster/membership/recovery-plan';
@@ -28,7 +27,7 @@ export async function openRaftSource(
   env: Env,
   opened: AsyncDisposableStack,
 ): Promise<StorageEngine> {
-  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   const open = (folder: string) => openEmbeddedStore(folder, { type: 'raft', log: env.log });
   const close = (resource: { close(): Promise<void> }) => resource.close();
   const lock = opened.use(new AsyncDisposableStack());

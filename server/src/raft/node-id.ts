@@ -1,10 +1,10 @@
 /** The ID of a Raft node: `node_id`, or else the one in the file `node-id` of its storage directory, as in Vault. */
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isObject, messageOf } from '@holdfast/api/values';
+import { codeOf, messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { RaftConfig } from '../config/storage-stanza.ts';
-import { syncPath } from '../storage/level-files.ts';
+import { replaceFile } from '../process/durable-file.ts';
 
 const FILE = 'node-id';
 
@@ -28,14 +28,7 @@ export class NodeId {
   /** Stores `id`, unless the node already has one. */
   async save(id: string): Promise<void> {
     if (this.#value !== undefined) return;
-    const draft = join(this.#folder, `${FILE}.new`);
-    {
-      await using file = await open(draft, 'w', 0o600);
-      await file.writeFile(id);
-      await file.sync();
-    }
-    await rename(draft, join(this.#folder, FILE));
-    await syncPath(this.#folder);
+    await replaceFile(join(this.#folder, FILE), id);
     this.#value = id;
   }
 }
@@ -44,7 +37,7 @@ async function readSaved(path: string): Promise<string | undefined> {
   try {
     return (await readFile(path, 'utf8')).trim() || undefined;
   } catch (error) {
-    if (isObject(error) && error['code'] === 'ENOENT') return undefined;
+    if (codeOf(error) === 'ENOENT') return undefined;
     throw new Fault(`cannot read ${path}: ${messageOf(error)}`, error);
   }
 }

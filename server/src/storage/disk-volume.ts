@@ -11,12 +11,12 @@ import type { Bytes } from '@holdfast/core/base/bytes';
 import { NoFreeSpace } from '@holdfast/core/storage/engine/engine';
 import { LostFile, type Table, type Volume, type VolumeFile } from '@holdfast/core/storage/engine/volume';
 import { crc32 } from '../crypto/symmetric.ts';
+import { syncPath } from '../process/durable-file.ts';
 import { DirectReads } from './direct-reads.ts';
 import { DiskFile, readError, writeError } from './disk-file.ts';
 import { diskBytes, type SpareFile, sizesFor, transientDiskProblem } from './free-space.ts';
 import { openLevelTable } from './level.ts';
 import { manifestName } from './level-checkpoint.ts';
-import { syncPath } from './level-files.ts';
 
 export async function openDiskVolume(location: string, spare: SpareFile): Promise<Volume> {
   return new DiskVolume(location, sizesFor(await diskBytes(location)).table, spare);

@@ -10,11 +10,11 @@ import { FolderEngine } from '@holdfast/core/storage/ledger/folder/engine';
 import { GENERATIONS_FOLDER } from '@holdfast/core/storage/ledger/folder/generation-store';
 import { formatMarker, hasFormatMarker, ROOT_PREFIX } from '@holdfast/core/storage/ledger/folder/root-rows';
 import { nodeCrypto } from '../crypto/node-crypto.ts';
+import { syncPath } from '../process/durable-file.ts';
 import { systemClock } from '../process/system-env.ts';
 import { openDiskVolume } from './disk-volume.ts';
 import { SpareFile } from './free-space.ts';
 import { openLevelEngine } from './level.ts';
-import { syncPath } from './level-files.ts';
 
 /**
  * The store's root database, whose lock keeps other processes out. It is a subfolder, so that the node can keep other files

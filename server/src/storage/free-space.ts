@@ -171,15 +171,11 @@ async function bytesOf(folder: string, ending: string): Promise<number> {
 }
 
 async function fill(path: string, bytes: number): Promise<void> {
-  const file = await open(path, 'w', 0o600);
-  try {
-    // Not zeros, which some file systems do not store.
-    const block = Buffer.alloc(MIB, 'room for the storage ');
-    for (let written = 0; written < bytes; written += block.length) await file.writeFile(block);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'w', 0o600);
+  // Not zeros, which some file systems do not store.
+  const block = Buffer.alloc(MIB, 'room for the storage ');
+  for (let written = 0; written < bytes; written += block.length) await file.writeFile(block);
+  await file.sync();
 }
 
 async function tryRemove(path: string): Promise<boolean> {

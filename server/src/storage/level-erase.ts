@@ -11,9 +11,10 @@ import { join } from 'node:path';
 import { Fault } from '@holdfast/core/base/refusal';
 import type { Key } from '@holdfast/core/storage/engine/engine';
 import { compareKeys } from '@holdfast/core/storage/engine/key-order';
+import { syncPath } from '../process/durable-file.ts';
 import { tablesOf } from './level-check.ts';
 import { manifestName } from './level-checkpoint.ts';
-import { LAST_KEY, syncPath } from './level-files.ts';
+import { LAST_KEY } from './level-files.ts';
 import { withoutCompactionKeys } from './level-manifest.ts';
 
 export type Erasable = {

@@ -1,11 +1,12 @@
 /** Manages the folder of a LevelDB database: creates it crash-safely, checks it, opens it, and restricts it to the server's user. */
 
-import { chmod, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { chmod, mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codeOf, messageOf } from '@holdfast/api/values';
 import { Fault } from '@holdfast/core/base/refusal';
 import { LostFile } from '@holdfast/core/storage/engine/volume';
 import { ClassicLevel } from 'classic-level';
+import { syncPath } from '../process/durable-file.ts';
 import { makeFolder } from '../process/make-folder.ts';
 import {
   type FreeSpace,
@@ -47,10 +48,7 @@ export async function prepareFolder(path: string): Promise<void> {
     if ((await readdir(path)).length === 0) await createDatabase(path);
     await chmod(path, 0o700);
   } catch (error) {
-    throw new Fault(
-      `cannot use the storage folder ${path}: ${messageOf(error)}${await ownerHint(path, error)}`,
-      error,
-    );
+    throw await unusableFolder(path, error);
   }
 }
 
@@ -58,11 +56,7 @@ export async function prepareFolder(path: string): Promise<void> {
 export async function openDatabase(folder: DatabaseFolder, freeSpace: FreeSpace): Promise<Database> {
   const { path, sizes, spare } = folder;
   await (folder.isSynced ? checkLevelLogs(path) : readdir(path)).catch(async (error: unknown) => {
-    if (error instanceof Fault) throw error;
-    throw new Fault(
-      `cannot use the storage folder ${path}: ${messageOf(error)}${await ownerHint(path, error)}`,
-      error,
-    );
+    throw error instanceof Fault ? error : await unusableFolder(path, error);
   });
   let database = databaseIn(path, sizes);
   try {
@@ -112,16 +106,6 @@ async function createDatabase(path: string): Promise<void> {
   await syncPath(dirname(path));
 }
 
-/** Runs fsync on a file or folder. */
-export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
 async function restrictFileModes(path: string): Promise<void> {
   for (const file of await readdir(path)) {
     await chmod(join(path, file), 0o600).catch((error: unknown) => {
@@ -129,6 +113,11 @@ async function restrictFileModes(path: string): Promise<void> {
       if (codeOf(error) !== 'ENOENT') throw error;
     });
   }
+}
+
+async function unusableFolder(path: string, error: unknown): Promise<Fault> {
+  const hint = await ownerHint(path, error);
+  return new Fault(`cannot use the storage folder ${path}: ${messageOf(error)}${hint}`, error);
 }
 
 async function openingFault(path: string, error: unknown): Promise<Fault> {

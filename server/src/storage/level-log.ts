@@ -45,16 +45,12 @@ export function encodeRecord(data: Buffer, offset: number, isFirst = true): Buff
 /** Throws Fault when a log in the LevelDB folder `path` lost something before its end. */
 export async function checkLevelLogs(path: string): Promise<void> {
   for (const name of (await readdir(path)).filter((file) => /^\d+\.log$/.test(file)).sort()) {
-    const file = await open(join(path, name), 'r');
-    try {
-      const hole = await findHole(file);
-      if (hole === undefined) continue;
-      throw new LostFile(
-        `the storage file ${join(path, name)} is damaged at byte ${hole}, before intact commits`,
-      );
-    } finally {
-      await file.close();
-    }
+    await using file = await open(join(path, name), 'r');
+    const hole = await findHole(file);
+    if (hole === undefined) continue;
+    throw new LostFile(
+      `the storage file ${join(path, name)} is damaged at byte ${hole}, before intact commits`,
+    );
   }
 }
 

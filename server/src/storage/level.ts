@@ -21,6 +21,7 @@ import {
   assertBatch,
   assertRange,
   DamagedData,
+  ENGINE_LIMITS,
   type EngineLimits,
   type Entry,
   FencedError,
@@ -35,6 +36,7 @@ import {
 import type { FileSize, Table } from '@holdfast/core/storage/engine/volume';
 import { plain } from '../crypto/symmetric.ts';
 import { hasDescriptorsForTables } from '../process/descriptors.ts';
+import { syncPath } from '../process/durable-file.ts';
 import { BatchedReads } from './batched-reads.ts';
 import { DirectReads } from './direct-reads.ts';
 import { diskBytes, FreeSpace, SpareFile, sizesFor, transientDiskProblem } from './free-space.ts';
@@ -43,24 +45,11 @@ import { KnownSpans } from './known-spans.ts';
 import { checkLevelTables, recordClose } from './level-check.ts';
 import { linkDatabase } from './level-checkpoint.ts';
 import { eraseDeleted } from './level-erase.ts';
-import {
-  type Database,
-  type DatabaseFolder,
-  LAST_KEY,
-  openDatabase,
-  prepareFolder,
-  syncPath,
-} from './level-files.ts';
+import { type Database, type DatabaseFolder, LAST_KEY, openDatabase, prepareFolder } from './level-files.ts';
 import { rangeOf } from './level-range.ts';
 import { writeBatch } from './level-write.ts';
 
 const MIB = 1024 * 1024;
-
-const LIMITS: EngineLimits = {
-  batchWritesMax: 65_536,
-  batchBytesMax: 128 * MIB,
-  rangeEntriesMax: 4096,
-};
 
 /** Backoff between attempts to reopen after the disk refused a write, ms. It doubles from the minimum to the maximum. */
 const RETRY_MS_MIN = 1000;
@@ -79,6 +68,8 @@ const DAMAGE = /^Corruption|\.(ldb|sst): (No such file|Invalid argument)/;
  * read.
  */
 const SINGLE_READ = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const;
+
+type Opening = { readonly path: string; readonly isSmall: boolean; readonly isSynced: boolean };
 
 type LevelOptions = {
   /** The name that the engine reports. */
@@ -122,14 +113,7 @@ export async function openLevelTable(
   };
 }
 
-async function open(
-  {
-    path,
-    isSmall,
-    isSynced,
-  }: { readonly path: string; readonly isSmall: boolean; readonly isSynced: boolean },
-  options: LevelOptions,
-): Promise<LevelEngine> {
+async function open({ path, isSmall, isSynced }: Opening, options: LevelOptions): Promise<LevelEngine> {
   await prepareFolder(path);
   await checkLevelTables(path);
   const sizes = sizesFor(await diskBytes(path));
@@ -141,7 +125,7 @@ async function open(
 
 class LevelEngine implements StorageEngine {
   readonly type: string;
-  readonly limits: EngineLimits = LIMITS;
+  readonly limits: EngineLimits = ENGINE_LIMITS;
   readonly #folder: DatabaseFolder;
   readonly #log: Log | undefined;
   readonly #freeSpace: FreeSpace;

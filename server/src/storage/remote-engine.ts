@@ -6,6 +6,7 @@ import { Fault } from '@holdfast/core/base/refusal';
 import {
   assertBatch,
   assertRange,
+  ENGINE_LIMITS,
   type EngineLimits,
   type Entry,
   type FencingToken,
@@ -27,12 +28,6 @@ export const UNKNOWN_OUTCOME_MS_MAX = 60_000;
 /** Attempts of a takeover that races with other nodes. */
 export const TAKE_OVERS_MAX = 100;
 
-const LIMITS: EngineLimits = {
-  batchWritesMax: 65_536,
-  batchBytesMax: 128 * 1024 * 1024,
-  rangeEntriesMax: 4096,
-};
-
 /** The rows of one commit. An undefined value deletes. */
 export type Changes = ReadonlyMap<Key, Bytes | undefined>;
 
@@ -41,7 +36,7 @@ export type Consistency = 'serializable' | 'linearizable';
 
 export abstract class RemoteEngine implements RowEngine {
   abstract readonly type: string;
-  readonly limits: EngineLimits = LIMITS;
+  readonly limits: EngineLimits = ENGINE_LIMITS;
   readonly #reads = new BatchedReads((keys) => this.readMany(keys));
   readonly #commits = new Mutex();
   #retreated = new AbortController();

@@ -83,7 +83,7 @@ async function resume(deps: LifecycleDeps, settings: RaftSettings): Promise<Raft
 async function rebuildStoreRoot(env: Env, store: EmbeddedStore): Promise<boolean> {
   const { engine } = store;
   if ((await engine.get(CURRENT_ROW)) !== undefined) return false;
-  const rows = await newestGeneration(engine, (message) => env.crypto.sha256(message));
+  const rows = await newestGeneration(engine, env.crypto.sha256);
   const entries =
     rows && (await readSealEntries({ begin: () => ({ get: (key) => engine.get(rows.dataRow(key)) }) }));
   if (rows === undefined || entries === undefined) return false;

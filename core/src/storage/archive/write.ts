@@ -77,7 +77,7 @@ export async function* writeState(ledger: Reading, options: StateWriteOptions): 
   const first = ledger.head().index;
   const check = new ScanCheck(options.env, entriesIn(ledger));
   const tries = REPLICATED_CLASSES.map((keyClass) => ledger.trie(keyClass));
-  const summing = sumOfTries(tries, (message) => options.env.crypto.sha256(message));
+  const summing = sumOfTries(tries, options.env.crypto.sha256);
   const indexed = inBackground(runPaced(summing, () => pace().then(watch.check)));
   const reader = { needs: first + 1 };
   let entries = 0;

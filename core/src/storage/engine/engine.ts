@@ -65,6 +65,13 @@ export type EngineLimits = {
   readonly rangeEntriesMax: number;
 };
 
+/** The limits of every engine. */
+export const ENGINE_LIMITS: EngineLimits = {
+  batchWritesMax: 65_536,
+  batchBytesMax: 128 * 1024 * 1024,
+  rangeEntriesMax: 4096,
+};
+
 /** A commit came with a fence that a later `acquire` replaced: nothing was written. */
 export class FencedError extends Error {
   override readonly name = 'FencedError';

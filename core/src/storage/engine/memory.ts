@@ -10,6 +10,7 @@ import { EMPTY } from '../../base/bytes.ts';
 import {
   assertBatch,
   assertRange,
+  ENGINE_LIMITS,
   type EngineLimits,
   type Entry,
   FencedError,
@@ -39,12 +40,6 @@ export class MemoryDisk {
   }
 }
 
-const LIMITS: EngineLimits = {
-  batchWritesMax: 65_536,
-  batchBytesMax: 128 * 1024 * 1024,
-  rangeEntriesMax: 4096,
-};
-
 /** The entries of `range` in `rows`, as an engine gives them out: copies, within the limits of the range. */
 export function entriesIn(rows: SortedMap<Bytes>, range: Range): readonly Entry[] {
   const entries: Entry[] = [];
@@ -65,7 +60,7 @@ export function memoryEngine(type = 'inmem', disk: MemoryDisk = new MemoryDisk()
 
 class MemoryEngine implements RowEngine {
   readonly type: string;
-  readonly limits: EngineLimits = LIMITS;
+  readonly limits: EngineLimits = ENGINE_LIMITS;
   readonly #disk: MemoryDisk;
   #closed = false;
 

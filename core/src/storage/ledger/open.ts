@@ -39,7 +39,7 @@ export async function followLedger(
   env: LedgerEnv,
   seen?: LastKnownState,
 ): Promise<StandbyLedger> {
-  const content = seen?.content ?? emptyContent(0, (message) => env.crypto.sha256(message));
+  const content = seen?.content ?? emptyContent(0, env.crypto.sha256);
   const layout = new RowLayout(engine);
   const machine = new StateMachine(engine, undefined, env, {
     content,

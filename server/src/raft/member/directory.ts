@@ -1,13 +1,10 @@
-/**
- * The files of a Raft cluster member in `<path>/raft` (docs/formats/raft-directory.md): etcd's data, and `member.json` with the
- * node's credentials and its copy of the registry, which is the cluster's list of nodes.
- */
-import { createHash } from 'node:crypto';
-import { chmod, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { hash } from 'node:crypto';
+import { chmod, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isObject, messageOf } from '@holdfast/api/values';
+import { codeOf, isObject, messageOf } from '@holdfast/api/values';
 import type { Env } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
+import { replaceFile, syncPath } from '../../process/durable-file.ts';
 import { makeFolder } from '../../process/make-folder.ts';
 import type { NodeObservation } from './claim.ts';
 import type { Credentials } from './identity.ts';
@@ -66,7 +63,7 @@ export async function deleteMember(folder: string): Promise<void> {
   await rm(dataFolder(folder), { recursive: true, force: true });
   await discardMember(folder);
   // The caller forgets the member next, so its files must not reappear after a power loss.
-  if (await exists(folder)) await syncFolder(folder);
+  if (await exists(folder)) await syncPath(folder);
 }
 
 /** Parses `member.json`. Throws Fault. */
@@ -74,7 +71,9 @@ export function parseState(text: string): MemberState {
   const [, sum, copy = ''] = CHECKED_COPY.exec(text) ?? [];
   let document: unknown;
   try {
-    document = JSON.parse(sum === sumOf(copy) ? Buffer.from(copy, 'base64').toString() : withoutCopy(text));
+    document = JSON.parse(
+      sum === hash('sha256', copy) ? Buffer.from(copy, 'base64').toString() : withoutCopy(text),
+    );
   } catch {
     // The parser's message quotes the text, which holds private keys.
     throw new Fault('it is not valid JSON');
@@ -91,16 +90,12 @@ export function parseState(text: string): MemberState {
 export function stateText(state: MemberState): string {
   const plain = JSON.stringify(state);
   const copy = Buffer.from(plain).toString('base64');
-  return `{"checked" :"${sumOf(copy)}${copy}",\n${plain.slice(1)}`;
+  return `{"checked" :"${hash('sha256', copy)}${copy}",\n${plain.slice(1)}`;
 }
 
 /** The plain state is on the second line. Damage to the first may have left no valid JSON. */
 function withoutCopy(text: string): string {
   return text.replace(/^.{100,}?,\n(?="\w+":)/s, '{');
-}
-
-function sumOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }
 
 export async function readState(folder: string): Promise<MemberState> {
@@ -118,14 +113,7 @@ export async function readState(folder: string): Promise<MemberState> {
 
 export async function writeState(folder: string, state: MemberState): Promise<void> {
   await makeFolder(folder, 0o700);
-  const draft = join(folder, `${STATE_FILE}.new`);
-  {
-    await using file = await open(draft, 'w', 0o600);
-    await file.writeFile(stateText(state));
-    await file.sync();
-  }
-  await rename(draft, join(folder, STATE_FILE));
-  await syncFolder(folder);
+  await replaceFile(join(folder, STATE_FILE), stateText(state));
 }
 
 export function peersFile(folder: string): string {
@@ -144,7 +132,7 @@ export function isIsolated(folder: string): Promise<boolean> {
 export async function isolate(folder: string, reason: string): Promise<void> {
   await makeFolder(folder, 0o700);
   await writeFile(isolationFile(folder), `${reason}\n`, { mode: 0o600, flush: true });
-  await syncFolder(folder);
+  await syncPath(folder);
 }
 
 /** Isolates the directory if `findOriginal` returns evidence that it is a copy. */
@@ -179,16 +167,11 @@ export async function setDataAside(folder: string): Promise<void> {
   const old = join(folder, OLD_DATA_FOLDER);
   await rm(old, { recursive: true, force: true });
   await rename(dataFolder(folder), old);
-  await syncFolder(folder);
+  await syncPath(folder);
 }
 
 export function hasDataAside(folder: string): Promise<boolean> {
   return exists(join(folder, OLD_DATA_FOLDER));
-}
-
-export async function syncFolder(folder: string): Promise<void> {
-  await using directory = await open(folder, 'r');
-  await directory.sync();
 }
 
 /** Reports whether `path` exists. Only a file that is certainly absent counts as absent. */
@@ -197,7 +180,7 @@ export async function exists(path: string): Promise<boolean> {
     await stat(path);
     return true;
   } catch (error) {
-    if (isObject(error) && error['code'] === 'ENOENT') return false;
+    if (codeOf(error) === 'ENOENT') return false;
     throw error;
   }
 }

@@ -5,11 +5,10 @@ import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { Refusal } from '@holdfast/core/base/refusal';
+import type { Environment } from '../../config/assemble.ts';
 import { isSupported, OLDEST_ETCD } from './versions.ts';
 
 export type EtcdProgram = { readonly path: string; readonly version: string };
-
-type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The build defines it. */
 declare const HOLDFAST_BUILD: unknown;

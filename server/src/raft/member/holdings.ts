@@ -3,7 +3,6 @@
  * also checks that the operator has accepted the loss of any commits that the surviving nodes lack.
  */
 import { messageOf } from '@holdfast/api/values';
-import type { Bytes } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { rfc3339 } from '@holdfast/core/base/time';
 import {
@@ -27,7 +26,7 @@ import type { PeerEntry } from './peers-file.ts';
  */
 export async function storeHoldings({ env, embedded }: MemberOptions): Promise<Holdings | undefined> {
   if (embedded === undefined || !(await isMemberStore(embedded))) return undefined;
-  return { store: await summarizeStore(embedded, (message) => env.crypto.sha256(message)) };
+  return { store: await summarizeStore(embedded, env.crypto.sha256) };
 }
 
 /** Adds the log of the stopped member `memberId`, and changes none of its files. */
@@ -37,7 +36,7 @@ export async function withLog(
   memberId: string | undefined,
 ): Promise<Holdings> {
   if (memberId === undefined) return { ...holdings };
-  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   try {
     const { client, close } = await startOnCopy(folder, memberId, env, etcd);
     const log = await formatOf(client)

@@ -1,8 +1,4 @@
-/**
- * Stores the registry, the cluster's list of nodes, in etcd. Reads are linearizable, and every change is a compare-and-swap. The
- * roster is this node's own copy.
- */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';
 import { hasRevision, withPrefix } from '../../storage/etcd/api.ts';
@@ -91,5 +87,5 @@ export class RegistryStore {
 }
 
 function sumOf(value: Uint8Array): Buffer {
-  return createHash('sha256').update(value).digest();
+  return hash('sha256', value, 'buffer');
 }

@@ -15,10 +15,11 @@ import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { pem, pemBlocks } from '@holdfast/core/base/x509/pem';
 import pg from 'pg';
+import { hostPortText } from '../../config/address.ts';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
 import { dial, type TlsOptions, withName } from '../../outside/dial.ts';
 import { type Trust, tlsOptions } from '../../outside/trust.ts';
-import { type History, type HostSession, Hosts, hostPortText, mostInformative } from './hosts.ts';
+import { type History, type HostSession, Hosts, mostInformative } from './hosts.ts';
 import { logIn } from './login.ts';
 import { connectProblem, DatabaseProblem, statementProblem } from './problem.ts';
 

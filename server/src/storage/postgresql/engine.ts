@@ -195,7 +195,7 @@ export class PostgresqlEngine extends RemoteEngine {
   async #commit(values: CommitValues, fence: FencingToken): Promise<void> {
     const current = this.#writerRow;
     if (current === undefined || current.fence !== fence.token)
-      throw fenced('another writer has taken over the storage');
+      throw new FencedError('another writer has taken over the storage');
     const next = afterCommit(current);
     const { retreated } = this;
     const begun = this.#time.now();
@@ -254,7 +254,7 @@ export class PostgresqlEngine extends RemoteEngine {
     if (found.commits < current.commits)
       throw new (unsure ? Fault : FencedError)(revertedMessage(current, found));
     if (unsure) throw new Fault('another writer took over the storage; the last writes may have been stored');
-    throw fenced('another writer has taken over the storage');
+    throw new FencedError('another writer has taken over the storage');
   }
 
   /** Whether further retries are pointless. Nothing has been written so far. */
@@ -396,8 +396,4 @@ function commitValues(changes: Changes): CommitValues {
   }
   const packed = { deleted: textArray(deleted), keys: textArray(keys), values: bytesArray(values) };
   return { ...packed, bytes: packed.deleted.length + packed.keys.length + packed.values.length };
-}
-
-function fenced(why: string): FencedError {
-  return new FencedError(why);
 }

@@ -1,14 +1,6 @@
-/**
- * Finds the writable host of a database. A dead machine sends nothing, not even a refusal, so attempts are staggered and no host
- * delays the others for long. All connections to one address share the result: they leave a replaced host together, without each
- * waiting for its own timeout.
- *
- * A former primary that returns unfenced is writable too, and lacks the writes since the failover. Each promotion begins a higher
- * timeline. So a process never moves to a lower one, and does not begin while two hosts are writable on different ones.
- */
-import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { hostPortText } from '../../config/address.ts';
 import type { DatabaseAddress, DatabaseHost } from '../../config/database-address.ts';
 import { connectProblem, DatabaseProblem } from './problem.ts';
 
@@ -82,10 +74,6 @@ export class Hosts {
       `the database at ${hostPortText(session.host)} was replaced by the one at ${hostPortText(host)}, and lacks its writes: stop it, or restart this node to use it anyway`,
     );
   }
-}
-
-export function hostPortText({ host, port }: DatabaseHost): string {
-  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** Ends `found` and throws DatabaseProblem if another host is writable, with another history. Other nodes may be using either. */

@@ -29,7 +29,7 @@ const OURS = new RowKeys(COPY_GENERATION);
 /** Returns false if the copy is incomplete because the rows are being deleted, which begins with their head row. */
 export async function copyRows({ env, source, keys, store, afterPage }: RowsCopy): Promise<boolean> {
   const { engine, fence } = store;
-  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   const write = async (page: readonly Entry[]) => {
     const { batchWritesMax } = engine.limits;
     const writes = page.map(({ key, value }) => ({

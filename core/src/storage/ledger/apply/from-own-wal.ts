@@ -6,7 +6,6 @@
  * Invariant (R5): an index counts as intact only if it has the Merkle root of the stored head.
  */
 
-import type { Bytes } from '../../../base/bytes.ts';
 import { paceOf } from '../../../base/pace.ts';
 import { Fault } from '../../../base/refusal.ts';
 import { NoFreeSpace } from '../../engine/engine.ts';
@@ -37,7 +36,7 @@ export async function readPages(
   pages: PagedIndex,
   env: LedgerEnv,
 ): Promise<Tries> {
-  const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   let isDamaged = false;
   const loaded = await replayedPages(content, pages, env).catch((error: unknown) => {
     if (!(error instanceof Fault)) throw error;
@@ -78,7 +77,7 @@ async function replayedPages(
   const batches = await pages.load();
   if (batches === undefined) return undefined;
   const checkpoint = { ...content, ...triesOf(pages.stored) };
-  const draft = new IndexDraft(checkpoint, (message) => env.crypto.sha256(message), pages);
+  const draft = new IndexDraft(checkpoint, env.crypto.sha256, pages);
   const root = await applyCommit(draft, { batches, expected: content.head }, paceOf(env));
   pages.noteChanges(draft.changes);
   return root === 'matches' ? draft.tries() : undefined;
@@ -95,7 +94,7 @@ export async function readTrie(
   env: LedgerEnv,
   fitsHead: (trie: Trie<'memory'>) => Promise<boolean>,
 ): Promise<ReadTrie> {
-  const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   const indexed = await trieOfIndex(engine, rows, keyClass, sha256, loadProgress(env));
   if (await fitsHead(indexed)) return { trie: indexed, kind: 'current' };
   const ofData = await trieOfData(engine, rows, keyClass, sha256, paceOf(env), loadProgress(env));
@@ -123,7 +122,7 @@ export function replayedTrie(
   span: Span,
   env: LedgerEnv,
 ): Promise<Trie<'memory'> | undefined> {
-  const sha256 = (message: Bytes): Bytes => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   async function* writes() {
     for await (const batch of storedBatches({ engine, sha256 }, rows, span))
       yield batch.flatMap(({ record }) => record.ops).filter(({ key }) => keyClassOf(key) === keyClass);

@@ -54,7 +54,7 @@ export async function copyStorage(
   destination: StorageEngine,
   options: CopyOptions,
 ): Promise<CopyResult> {
-  const sha256 = (message: Bytes): Bytes => options.crypto.sha256(message);
+  const { sha256 } = options.crypto;
   const generation = await readCurrent(source, sha256);
   if (generation === undefined) throw new Fault('the source contains no data');
   const rows = new RowKeys(generation);

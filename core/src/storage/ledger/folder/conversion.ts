@@ -41,7 +41,7 @@ const PAGE_BYTES_MAX: number = 1024 * 1024;
  * formats kept the generations, are obsolete.
  */
 export async function convertStore(root: StorageEngine, volume: Volume, env: FolderEnv): Promise<void> {
-  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   if (await hasFormatMarker(root, sha256)) return;
   const fence = await root.acquire();
   const isMember = await isMovedToRaft(root, sha256);

@@ -37,7 +37,7 @@ export function becomeMemberStore(
   env: StoreEnv,
   rootWrites: readonly Write[] = [],
 ): Promise<void> {
-  const value = encodeDocument({ format: 1 }, (message) => env.crypto.sha256(message));
+  const value = encodeDocument({ format: 1 }, env.crypto.sha256);
   return engine.commit([...rootWrites, { key: MEMBER_ROW, value }], fence, 'urgent');
 }
 
@@ -64,7 +64,7 @@ export async function openMemberStore(
 ): Promise<MemberStore> {
   assert(await isMemberStore(engine), "the store has become a member's");
   const folders = embedded(engine).folders;
-  const sha256 = (message: Bytes) => env.crypto.sha256(message);
+  const { sha256 } = env.crypto;
   const prepared = await readPrepared(engine, sha256);
   const store = new FolderMemberStore(embedded(engine), fence, env, prepared);
   if (prepared !== undefined && !folders.isOpen(prepared.generation)) {

@@ -174,14 +174,14 @@ export class FilteredIndex {
 
   #snapshotOf(trie: Trie, head: Head): IndexSnapshot {
     const node = (path: string) => {
-      const view = viewAt(trie, path, (message) => this.#env.crypto.sha256(message));
+      const view = viewAt(trie, path, this.#env.crypto.sha256);
       return view && trieNode('shared', path, view);
     };
     return { head, root: toHex(trie.root), count: trie.count, node };
   }
 
   #edit(trie: Trie): TrieEdit {
-    return new TrieEdit(trie, (message) => this.#env.crypto.sha256(message));
+    return new TrieEdit(trie, this.#env.crypto.sha256);
   }
 
   #hash(key: Key): Bytes {
