@@ -1,7 +1,7 @@
 import type { Endpoint } from '@holdfast/api';
 import { type CallOptions, call } from './call.ts';
 import type { FieldValues } from './endpoint-request.ts';
-import { ServerError } from './server-error.ts';
+import { hasStatus } from './server-error.ts';
 
 /** Whether an item of this name already exists. Forms check this before they create one, because the write would overwrite it. */
 export async function itemExists(
@@ -14,7 +14,7 @@ export async function itemExists(
     return Object.keys((await call(endpoint, 'read', values, options)).data).length > 0;
   } catch (error) {
     // A token that may not read it can still be allowed to create one.
-    if (error instanceof ServerError && (error.status === 404 || error.status === 403)) return false;
+    if (hasStatus(error, 404, 403)) return false;
     throw error;
   }
 }

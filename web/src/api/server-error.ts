@@ -32,8 +32,13 @@ export class ServerError extends Error {
 /** The delay before a read without a response is retried, so that a page recovers when the server is back. */
 export const RETRY_MS = 2_000;
 
+/** Whether the server responded with one of `statuses`. */
+export function hasStatus(error: unknown, ...statuses: readonly number[]): boolean {
+  return error instanceof ServerError && statuses.includes(error.status);
+}
+
 export function isUnanswered(error: unknown): boolean {
-  return error instanceof ServerError && error.status === 0;
+  return hasStatus(error, 0);
 }
 
 /** The message for an error response that has none. */

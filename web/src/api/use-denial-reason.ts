@@ -25,3 +25,8 @@ export function useDenialReason(
     return lackingText(path, ...missing);
   };
 }
+
+/** As `useDenialReason`, for one request. Without a `path`, as while a name is still being typed, it asks nothing. */
+export function useDenial(path: string | undefined, ...needed: readonly Capability[]): string | undefined {
+  return useDenialReason(path === undefined ? [] : [path])(path ?? '', ...needed);
+}

@@ -4,7 +4,7 @@ import { useCallback, useEffect, useState } from 'react';
 import { object } from '../cluster/json-fields.ts';
 import { type CallOptions, call, type Json } from './call.ts';
 import type { FieldValues } from './endpoint-request.ts';
-import { isUnanswered, RETRY_MS, ServerError } from './server-error.ts';
+import { hasStatus, isUnanswered, RETRY_MS } from './server-error.ts';
 
 export type Names = {
   readonly names: readonly string[];
@@ -67,7 +67,7 @@ export function useNames(
       .then(({ data }) => data)
       .catch((error: unknown): Json => {
         // An empty list is a 404.
-        if (error instanceof ServerError && error.status === 404) return {};
+        if (hasStatus(error, 404)) return {};
         throw error;
       })
       .then(

@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import { useGo } from '../leaving/use-go.ts';
 import { ActionRow } from './action-row.tsx';
 import { confirmWord } from './confirm-word.ts';
 import { ActionButton } from './dialog.tsx';
@@ -10,6 +11,7 @@ export function DeleteAction({
   text,
   why,
   act,
+  leavesTo,
   children = text,
 }: {
   /** Its kind, as on the button. */
@@ -17,10 +19,17 @@ export function DeleteAction({
   readonly name: string;
   readonly text: string;
   readonly why: string | undefined;
-  readonly act: () => Promise<void>;
+  readonly act: () => Promise<unknown>;
+  /** The route to open afterwards. */
+  readonly leavesTo?: string;
   /** The consequences of the deletion, if the dialog says more than `text`. */
   readonly children?: ReactNode;
 }) {
+  const go = useGo();
+  const remove = async (): Promise<void> => {
+    await act();
+    if (leavesTo !== undefined) go(leavesTo);
+  };
   return (
     <ActionRow title="Delete" text={text}>
       <ActionButton
@@ -30,7 +39,7 @@ export function DeleteAction({
         title={`Delete ${name}?`}
         confirm="Delete"
         typed={confirmWord(name)}
-        act={act}
+        act={remove}
       >
         <p>{children}</p>
       </ActionButton>

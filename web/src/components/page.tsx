@@ -1,6 +1,7 @@
 /** The shared building blocks of pages. */
 
 import type { RunbookSection } from '@holdfast/api/manual';
+import type { ComponentProps } from 'react';
 import { type ReactNode, useEffect, useId, useLayoutEffect, useRef } from 'react';
 import { Link, useLocation } from 'wouter';
 import { deniedText } from '../api/denied.ts';
@@ -103,6 +104,23 @@ export function Tabs({ label, tabs }: { readonly label: string; readonly tabs: r
         </Link>
       ))}
     </nav>
+  );
+}
+
+/** A page's header with its tabs. `label` names their navigation. */
+export function TabbedHeader({
+  label,
+  tabs,
+  ...header
+}: Omit<ComponentProps<typeof PageHeader>, 'part'> & {
+  readonly label?: string;
+  readonly tabs: readonly Tab[];
+}) {
+  return (
+    <>
+      <PageHeader {...header} part={useOpenTab(tabs)} />
+      {tabs.length > 0 && <Tabs label={label ?? header.title} tabs={tabs} />}
+    </>
   );
 }
 
@@ -254,19 +272,24 @@ export function Loading({ what }: { readonly what: string }) {
 
 export type Row = { readonly term: string; readonly value: ReactNode; readonly help?: string };
 
+/** Rows, of which one with a condition is written `condition && { … }`. */
+export type RowList = readonly (Row | false | null | undefined)[];
+
 /** Names and values. Values that are not there are shown as a dash, not left out. */
-export function Rows({ rows }: { readonly rows: readonly Row[] }) {
+export function Rows({ rows }: { readonly rows: RowList }) {
   return (
     <dl className="rows">
-      {rows.map((row) => (
-        <div key={row.term}>
-          <dt>{row.term}</dt>
-          <dd>
-            {row.value === '' || row.value === undefined ? <span className="muted">–</span> : row.value}
-            {row.help !== undefined && <span className="help block">{row.help}</span>}
-          </dd>
-        </div>
-      ))}
+      {rows
+        .filter((row) => !!row)
+        .map((row) => (
+          <div key={row.term}>
+            <dt>{row.term}</dt>
+            <dd>
+              {row.value === '' || row.value === undefined ? <span className="muted">–</span> : row.value}
+              {row.help !== undefined && <span className="help block">{row.help}</span>}
+            </dd>
+          </div>
+        ))}
     </dl>
   );
 }

@@ -8,7 +8,7 @@ import type { EndpointFormState } from './use-endpoint-form.ts';
 
 /** How a page labels and arranges the fields, by field name. */
 export type FieldLayout = {
-  readonly labels?: Readonly<Record<string, string>>;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
   readonly help?: Readonly<Record<string, string>>;
   readonly required?: readonly string[];
   /** Fields that are folded away under "More options". */

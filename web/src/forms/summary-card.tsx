@@ -12,6 +12,8 @@ import { Card, Notice, Warnings } from '../components/page.tsx';
 import { confirmBeforeLeaving, confirmLeaving, UNSAVED } from '../leaving/guards.ts';
 import { ChangesScope } from '../leaving/use-draft.ts';
 import { useLatestWhenSaved } from '../leaving/use-latest-when-saved.ts';
+import type { EndpointFormProps } from './endpoint-form.tsx';
+import { EndpointForm } from './endpoint-form.tsx';
 import { type SummaryProps, SummaryRows } from './summary-rows.tsx';
 
 type Saved = { readonly warnings: readonly string[] };
@@ -96,6 +98,28 @@ export function SummaryCard(props: Props) {
         )}
       </Card>
     </div>
+  );
+}
+
+/** A summary card whose form has the same endpoint, mount, fields and labels. `form` gives what else the form needs. */
+export function EndpointCard({
+  form,
+  ...card
+}: Omit<Props, 'children'> & { readonly form: (stored: Json) => Partial<EndpointFormProps> }) {
+  const { endpoint, mount, fields, labels } = card;
+  return (
+    <SummaryCard {...card}>
+      {(editing, stored) => (
+        <EndpointForm
+          {...editing}
+          {...{ endpoint, fields, labels }}
+          operation="update"
+          options={mount === undefined ? {} : { mount }}
+          initial={stored}
+          {...form(stored)}
+        />
+      )}
+    </SummaryCard>
   );
 }
 

@@ -1,7 +1,7 @@
 /** Lists the existing items that a field may name. */
 import { useEffect, useState } from 'react';
 import { call } from '../api/call.ts';
-import { ServerError } from '../api/server-error.ts';
+import { hasStatus } from '../api/server-error.ts';
 import type { Choice } from './choices.ts';
 import type { Reference, Source } from './references.ts';
 
@@ -43,7 +43,7 @@ async function listed({ mount, isGuessed }: Reference, source: Source, signal: A
       return { id, name: String(issuer_name || key_name || id), source };
     });
   } catch (error) {
-    if (error instanceof ServerError && error.status === 404 && !isGuessed) return [];
+    if (hasStatus(error, 404) && !isGuessed) return [];
     throw error;
   }
 }

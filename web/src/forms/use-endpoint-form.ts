@@ -21,7 +21,7 @@ export type FormSetup = {
   readonly endpoint: Endpoint;
   readonly operation: OperationName;
   /** The fields to show, in order. The default is all that are neither deprecated nor in the path. */
-  readonly fields?: readonly string[];
+  readonly fields?: readonly string[] | undefined;
   /** The initial values of the fields, such as the stored settings. */
   readonly initial?: Readonly<Record<string, unknown>>;
   /** Sent besides what was typed: path parameters and the like. */

@@ -6,7 +6,7 @@ import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import type { MfaRequirement } from '@holdfast/api/mfa';
 import { type ApiResponse, call, type Json } from '../api/call.ts';
 import { isDenied } from '../api/denied.ts';
-import { ServerError } from '../api/server-error.ts';
+import { hasStatus, ServerError } from '../api/server-error.ts';
 import { list, object } from '../cluster/json-fields.ts';
 import { chrootStore, isWithin, learnChroot, namespaceStore, parseNamespace } from './namespace.ts';
 import {
@@ -64,7 +64,7 @@ export async function resumeSession(): Promise<void> {
     beginSession(await lookUp(token), true);
   } catch (error) {
     // A server that does not answer yet is no reason to throw the token away.
-    if (error instanceof ServerError && error.status === 403) forgetSession('expired');
+    if (hasStatus(error, 403)) forgetSession('expired');
   }
 }
 

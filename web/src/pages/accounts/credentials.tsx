@@ -3,7 +3,7 @@ import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import { Link } from 'wouter';
 import { type ApiResponse, call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -30,10 +30,9 @@ const FIELDS = {
 function useCredentials({ endpoint, mount, name }: Source) {
   const [answer, setAnswer] = useState<ApiResponse>();
   const { busy, failure, send } = useSending();
-  const request = `${mount}${folderOf(endpoint.path)}/${name}`;
   return {
     answer,
-    why: useDenialReason([request])(request, 'read'),
+    why: useDenial(`${mount}${folderOf(endpoint.path)}/${name}`, 'read'),
     read: () => void send(async () => setAnswer(await call(endpoint, 'read', { name }, { mount }))),
     forget: () => setAnswer(undefined),
     progress: busy ? (
@@ -102,8 +101,7 @@ export function StaticPassword({ rotate, ...source }: Source & { readonly rotate
   const { mount, name } = source;
   const { answer, why, read, progress } = useCredentials(source);
   const [isRotated, setRotated] = useState(false);
-  const rotation = `${mount}rotate-role/${name}`;
-  const whyNot = useDenialReason([rotation]);
+  const whyNot = useDenial(`${mount}rotate-role/${name}`, 'update');
   const last = String(answer?.data['last_vault_rotation']);
   return (
     <Card title="Credentials">
@@ -126,7 +124,7 @@ export function StaticPassword({ rotate, ...source }: Source & { readonly rotate
         </Button>
         <ActionButton
           label="Rotate now"
-          why={whyNot(rotation, 'update')}
+          why={whyNot}
           title={`Rotate the password of ${name}?`}
           confirm="Rotate"
           act={async () => {

@@ -1,6 +1,6 @@
-import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import type { Tab } from '../../components/page.tsx';
 import { areasOf } from '../secrets/collections.ts';
-import { SettingsLink } from '../secrets/settings-link.tsx';
+import { MountHeader } from '../secrets/mount-header.tsx';
 import { collectionOf, type Engine } from './engine.ts';
 
 /** The title and tabs of a secrets engine that manages accounts in another system. */
@@ -16,16 +16,8 @@ export function EngineHeader({ engine, mount }: { readonly engine: Engine; reado
     }),
   );
   return (
-    <>
-      <PageHeader
-        title={mount}
-        part={useOpenTab(tabs)}
-        crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        actions={<SettingsLink mount={mount} />}
-      >
-        {engine.purpose}
-      </PageHeader>
-      <Tabs label={`Parts of ${mount}`} tabs={tabs} />
-    </>
+    <MountHeader mount={mount} tabs={tabs}>
+      {engine.purpose}
+    </MountHeader>
   );
 }

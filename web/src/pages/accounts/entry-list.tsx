@@ -5,10 +5,9 @@
 import type { ReactNode } from 'react';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Empty } from '../../components/page.tsx';
 import { folderOf } from '../../declared.ts';
 import { useRouteParams } from '../../use-route-params.ts';
-import { CollectionList } from '../secrets/collection-list.tsx';
+import { CollectionCard } from '../secrets/collection-list.tsx';
 import { collectionOf, type Engine, kindOf } from './engine.ts';
 import { EngineHeader } from './engine-header.tsx';
 
@@ -40,23 +39,20 @@ export function EntryList({
   return (
     <>
       <EngineHeader engine={engine} mount={mount} />
-      <Card
+      <CollectionCard
         key={tab + folder}
         title={folder === '' ? kind.many : `${kind.many} in ${folder}`}
-        actions={(list.names.length > 0 || list.error !== undefined) && create}
-      >
-        <CollectionList
-          label={kind.many}
-          list={list}
-          of={collectionOf(engine, mount, kind)}
-          folder={folder}
-          empty={
-            <Empty title={`There are no ${kind.many.toLowerCase()} yet`} action={create}>
-              {kind.purpose} {hint}
-            </Empty>
-          }
-        />
-      </Card>
+        label={kind.many}
+        list={list}
+        of={collectionOf(engine, mount, kind)}
+        folder={folder}
+        create={create}
+        purpose={
+          <>
+            {kind.purpose} {hint}
+          </>
+        }
+      />
     </>
   );
 }

@@ -14,8 +14,8 @@ import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { folderOf } from '../../declared.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
 import type { SummaryProps } from '../../forms/summary-rows.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 import { useRouteParams } from '../../use-route-params.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 import { type Engine, type Entry, type EntryForm, type Kind, kindOf } from './engine.ts';
 
 type Props<K extends Kind> = {
@@ -49,7 +49,6 @@ function EntryDetails<K extends Kind>({
   ...entry
 }: Props<K> & Entry & { readonly kind: K }) {
   const { mount, name } = entry;
-  const go = useGo();
   const { answer, error, loading, again } = useRead(kind.item, { name }, { mount });
   const data = answer?.data;
   const [saves, setSaves] = useState(0);
@@ -59,13 +58,7 @@ function EntryDetails<K extends Kind>({
   const back = engine.route(mount, kind.tab);
   return (
     <>
-      <PageHeader
-        title={name}
-        crumbs={[
-          { to: '/secrets', label: 'Secrets' },
-          { to: back, label: mount },
-        ]}
-      >
+      <PageHeader title={name} crumbs={mountCrumbs(mount, back)}>
         {kind.purpose}
       </PageHeader>
       {usage(entry, kind, saves)}
@@ -91,10 +84,8 @@ function EntryDetails<K extends Kind>({
               name={name}
               text={kind.afterDeletion}
               why={whyNot(request, 'delete')}
-              act={async () => {
-                await call(kind.item, 'delete', { name }, { mount });
-                go(back);
-              }}
+              act={() => call(kind.item, 'delete', { name }, { mount })}
+              leavesTo={back}
             />
           </ActionsCard>
         </>

@@ -8,7 +8,8 @@ import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Empty, ErrorNotice, Loading, Notice, PageHeader, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Empty, ErrorNotice, Loading, Notice, PageHeader, Tag } from '../../components/page.tsx';
 
 export default function AuditDevices() {
   const { answer, error, loading, again } = useRead(sysAudit);
@@ -40,48 +41,40 @@ export default function AuditDevices() {
           avoids that.
         </Notice>
       )}
-      {devices.length > 0 && (
-        <Table label="Audit devices" columns={['Path', 'Type', 'Options', 'Description', 'Action']}>
-          {devices.map(({ path, facts }) => (
-            <tr key={path}>
-              <td>
-                <strong className="wide-name">{path}</strong>
-              </td>
-              <td>
-                <Tag tone="info">{String(facts['type'] ?? '')}</Tag>{' '}
-                {facts['local'] === true && <Tag>Local</Tag>}
-              </td>
-              <td>
-                {Object.entries(objectOf(facts['options'])).map(([name, value]) => (
-                  <code key={name} className="block">
-                    {name}={String(value)}
-                  </code>
-                ))}
-              </td>
-              <td>{String(facts['description'] ?? '') || <span className="muted">–</span>}</td>
-              <td>
-                <ActionButton
-                  label="Disable"
-                  danger
-                  why={whyNot(requestOf(path), 'delete', 'sudo')}
-                  title={`Disable ${path}?`}
-                  confirm="Disable"
-                  typed={confirmWord(path)}
-                  act={async () => {
-                    await call(sysAuditPath, 'delete', { path: path.replace(/\/$/, '') });
-                    again();
-                  }}
-                >
-                  <p>
-                    Logging to <strong>{path}</strong> stops and its HMAC key is deleted: hashes from a device
-                    enabled later will not match.
-                  </p>
-                </ActionButton>
-              </td>
-            </tr>
-          ))}
-        </Table>
-      )}
+      <ItemTable label="Audit devices" items={devices}>
+        {({ path, facts }) => ({
+          key: path,
+          Path: <strong className="wide-name">{path}</strong>,
+          Type: (
+            <>
+              <Tag tone="info">{String(facts['type'] ?? '')}</Tag>{' '}
+              {facts['local'] === true && <Tag>Local</Tag>}
+            </>
+          ),
+          Options: Object.entries(objectOf(facts['options'])).map(([name, value]) => (
+            <code key={name} className="block">
+              {name}={String(value)}
+            </code>
+          )),
+          Description: String(facts['description'] ?? '') || <span className="muted">–</span>,
+          Action: (
+            <ActionButton
+              label="Disable"
+              danger
+              why={whyNot(requestOf(path), 'delete', 'sudo')}
+              title={`Disable ${path}?`}
+              confirm="Disable"
+              typed={confirmWord(path)}
+              act={() => call(sysAuditPath, 'delete', { path: path.replace(/\/$/, '') }).then(again)}
+            >
+              <p>
+                Logging to <strong>{path}</strong> stops and its HMAC key is deleted: hashes from a device
+                enabled later will not match.
+              </p>
+            </ActionButton>
+          ),
+        })}
+      </ItemTable>
     </>
   );
 }

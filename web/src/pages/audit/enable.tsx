@@ -1,7 +1,7 @@
 /** Enabling an audit device. */
 import { sysAuditPath } from '@holdfast/api/endpoints/sys-audit';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
@@ -45,13 +45,12 @@ export default function EnableDevice() {
   const { agent, timeout, skipTest } = typed.value;
   const path = name.trim().replace(/\/+$/, '');
   const wrong = checkPath(path);
-  const request = `sys/audit/${path}`;
-  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
+  const whyNot = useDenial(wrong === undefined ? `sys/audit/${path}` : undefined, 'update', 'sudo');
   const why =
     wrong ??
     (type === 'file' && file.trim() === '' ? 'Enter a file path.' : undefined) ??
     (type === 'socket' && address.trim() === '' ? 'Enter an address.' : undefined) ??
-    whyNot(request, 'update', 'sudo');
+    whyNot;
   const chooseType = (chosen: string): void =>
     typed.set({ ...typed.value, type: chosen, name: name === type ? chosen : name });
   const enable = async (): Promise<void> => {

@@ -1,13 +1,12 @@
 /** The configuration of an auth method. */
 
 import type { Endpoint } from '@holdfast/api';
-import { ServerError } from '../../api/server-error.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { hasStatus } from '../../api/server-error.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, ErrorNotice, Loading, Notice } from '../../components/page.tsx';
 import { settingsTitle } from '../../declared.ts';
-import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { oidcRedirectUri } from '../../session/oidc.ts';
 import { FIRST_VALUES, layoutOf, neededFor, withoutStaleId } from './entry-form.ts';
 import type { Method } from './use-method.ts';
@@ -23,10 +22,9 @@ export function Configuration({
   const options = { mount: `auth/${mount}` };
   const { answer, error, again } = useRead(endpoint, {}, options);
   // Before the first write there is nothing to read.
-  const isNew = error instanceof ServerError && error.status === 404;
+  const isNew = hasStatus(error, 404);
   const data = answer?.data ?? (isNew ? FIRST_VALUES : undefined);
-  const request = `auth/${mount}${endpoint.path}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`auth/${mount}${endpoint.path}`, 'update');
   const { fields, groups, help } = layoutOf(
     endpoint,
     endpoint.path === 'config' && method.mount.type !== 'ldap'
@@ -56,24 +54,19 @@ export function Configuration({
     </>
   );
   return (
-    <SummaryCard
+    <EndpointCard
       {...{ title, endpoint, data, fields, intro }}
       mount={options.mount}
       isNew={isNew && endpoint === method.declared.config}
-      why={whyNot(request, 'update')}
+      why={whyNot}
       savedText="Saved. The next login uses it."
       onSaved={again}
-    >
-      {(editing, stored) => (
-        <EndpointForm
-          {...editing}
-          {...{ endpoint, fields, groups, help, options }}
-          operation="update"
-          initial={stored}
-          shape={(values) => withoutStaleId(values, stored)}
-          required={neededFor(endpoint)}
-        />
-      )}
-    </SummaryCard>
+      form={(stored) => ({
+        groups,
+        help,
+        required: neededFor(endpoint),
+        shape: (values) => withoutStaleId(values, stored),
+      })}
+    />
   );
 }

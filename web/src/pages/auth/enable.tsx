@@ -1,6 +1,6 @@
 /** Enabling an auth method of any type that the server has. */
 import { sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
@@ -21,8 +21,7 @@ export default function EnableMethod() {
   const { type, path } = typed.value;
   const mountPath = path.trim().replace(/\/+$/, '');
   const wrong = checkPath(mountPath);
-  const request = `sys/auth/${mountPath}`;
-  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
+  const whyNot = useDenial(wrong === undefined ? `sys/auth/${mountPath}` : undefined, 'update', 'sudo');
   return (
     <>
       <PageHeader title="Enable an auth method" crumbs={[{ to: '/auth', label: 'Auth methods' }]} />
@@ -34,7 +33,7 @@ export default function EnableMethod() {
           more={['config']}
           help={{ local: LOCAL_HELP }}
           values={{ path: mountPath, ...fieldsOf(type) }}
-          why={wrong ?? whyNot(request, 'update', 'sudo')}
+          why={wrong ?? whyNot}
           submit="Enable method"
           onDone={() => go(authMountRoute(mountPath))}
           cancel={<ButtonLink to="/auth">Cancel</ButtonLink>}

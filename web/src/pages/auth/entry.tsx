@@ -7,7 +7,7 @@ import { isDenied } from '../../api/denied.ts';
 import { usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial, useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -17,8 +17,7 @@ import { utcText } from '../../components/time.ts';
 import { type DeclaredList, folderOf, nounOf } from '../../declared.ts';
 import { EndpointForm, type EndpointFormProps } from '../../forms/endpoint-form.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
-import { SummaryCard } from '../../forms/summary-card.tsx';
-import { useGo } from '../../leaving/use-go.ts';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { authMountRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { layoutOf } from './entry-form.ts';
@@ -138,32 +137,20 @@ function Settings({
   ...entry
 }: EntryProps & { readonly data: Json; readonly onSaved: () => void }) {
   const { method, list, name } = entry;
-  const request = requestOf(entry);
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(requestOf(entry), 'update');
   const mount = `auth/${method.mount.path}`;
   const layout = layoutOf(list.item, 'Leave empty to keep the current value.');
   return (
-    <SummaryCard
+    <EndpointCard
       endpoint={list.item}
       mount={mount}
       data={data}
       fields={layout.fields}
-      why={whyNot(request, 'update')}
+      why={whyNot}
       savedText="Saved. The next login uses it."
       onSaved={onSaved}
-    >
-      {(editing, initial) => (
-        <EndpointForm
-          {...editing}
-          {...layout}
-          endpoint={list.item}
-          operation="update"
-          initial={initial}
-          values={{ [list.key]: name }}
-          options={{ mount }}
-        />
-      )}
-    </SummaryCard>
+      form={() => ({ ...layout, values: { [list.key]: name } })}
+    />
   );
 }
 
@@ -171,7 +158,6 @@ function EntryActions(entry: EntryProps) {
   const { method, list, name } = entry;
   const { path: mount } = method.mount;
   const { one, isMapping = list.item.backend === 'ldap-auth', deletion } = nounOf(list.path);
-  const go = useGo();
   const [isRevoked, setRevoked] = useState(false);
   const request = requestOf(entry);
   const whyNot = useDenialReason([request, `sys/leases/revoke-prefix/auth/${mount}login/${name}`]);
@@ -208,10 +194,8 @@ function EntryActions(entry: EntryProps) {
             `${isMapping ? 'Later logins do not get its policies' : `Logins with this ${one} stop working`}. Existing tokens stay valid.`
           }
           why={whyNot(request, 'delete')}
-          act={async () => {
-            await call(list.item, 'delete', { [list.key]: name }, { mount: `auth/${mount}` });
-            go(authMountRoute(mount, list.path));
-          }}
+          act={() => call(list.item, 'delete', { [list.key]: name }, { mount: `auth/${mount}` })}
+          leavesTo={authMountRoute(mount, list.path)}
         >
           {prefix === undefined ? (
             (deletion ?? 'Its tokens stay valid until they expire or are revoked.')

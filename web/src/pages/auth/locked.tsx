@@ -2,7 +2,7 @@
 import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysLockedUsers, sysLockedUserUnlock } from '@holdfast/api/endpoints/sys-locked-users';
 import { call, type Json } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { Filtered } from '../../components/filtered.tsx';
@@ -58,8 +58,7 @@ function LockedRow({
   readonly method: string;
   readonly onUnlocked: () => void;
 }) {
-  const request = `sys/locked-users/${user.accessor}/unlock/${user.name}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`sys/locked-users/${user.accessor}/unlock/${user.name}`, 'update');
   const { busy, failure, send } = useSending();
   return (
     <tr>
@@ -70,7 +69,7 @@ function LockedRow({
       <td>
         <Button
           busy={busy}
-          why={whyNot(request, 'update')}
+          why={whyNot}
           aria-label={`Unlock ${user.name}`}
           onClick={() =>
             void send(async () => {

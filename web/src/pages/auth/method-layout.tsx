@@ -1,13 +1,11 @@
 /** The frame of the pages of one auth method. */
 import type { ReactNode } from 'react';
 import type { Area } from '../../api/reach.ts';
-import { ErrorNotice, Loading, PageHeader, type Tab, Tabs, Tag, useOpenTab } from '../../components/page.tsx';
+import { ErrorNotice, Loading, TabbedHeader, Tag } from '../../components/page.tsx';
 import { type Declared, nounOf } from '../../declared.ts';
 import { authMountRoute } from '../../route-paths.ts';
 import { settingsArea } from '../secrets/mounts.ts';
 import { type Method, useMethod } from './use-method.ts';
-
-const NO_TABS: readonly Tab[] = [];
 
 /** Returns the tabs of an auth method. The method's base URL redirects to the first. */
 export function tabsOf(declared: Declared): readonly { readonly name: string; readonly label: string }[] {
@@ -29,24 +27,23 @@ export function MethodLayout({
   const { method, error } = useMethod(mount);
   const tabs =
     method === undefined
-      ? NO_TABS
+      ? []
       : tabsOf(method.declared).map(({ name, label }) => ({
           to: authMountRoute(mount, name),
           label,
           needs: [areaOf(mount, name)],
         }));
-  const part = useOpenTab(tabs);
   return (
     <>
-      <PageHeader
+      <TabbedHeader
         title={mount}
-        part={part}
+        label={`Parts of ${mount}`}
+        tabs={tabs}
         crumbs={[{ to: '/auth', label: 'Auth methods' }]}
         tags={method !== undefined && <Tag tone="info">{method.type.label}</Tag>}
       >
         {method?.mount.description}
-      </PageHeader>
-      {tabs.length > 0 && <Tabs label={`Parts of ${mount}`} tabs={tabs} />}
+      </TabbedHeader>
       <ErrorNotice error={error} title="This auth method cannot be shown" />
       {method === undefined && error === undefined && <Loading what="Loading the auth method" />}
       {method !== undefined && children(method)}

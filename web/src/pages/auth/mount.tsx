@@ -4,12 +4,12 @@ import { useLocation } from 'wouter';
 import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Empty, Notice } from '../../components/page.tsx';
+import { Notice } from '../../components/page.tsx';
 import { type DeclaredList, nounOf } from '../../declared.ts';
 import { authMountRoute, createEntryRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { BindRotation } from '../ldap/bind-rotation.tsx';
-import { CollectionList } from '../secrets/collection-list.tsx';
+import { CollectionCard } from '../secrets/collection-list.tsx';
 import { Configuration } from './configuration.tsx';
 import { MethodLayout, tabsOf } from './method-layout.tsx';
 import { MethodSettings } from './method-settings.tsx';
@@ -34,18 +34,13 @@ function Entries({ method, list }: { readonly method: Method; readonly list: Dec
     </ButtonLink>
   );
   return (
-    <Card title={noun.many} actions={(names.names.length > 0 || names.error !== undefined) && create}>
-      <CollectionList
-        label={noun.many}
-        list={names}
-        of={of}
-        empty={
-          <Empty title={`There are no ${noun.many.toLowerCase()} yet`} action={create}>
-            {list.item.description.split('\n\n')[0]}
-          </Empty>
-        }
-      />
-    </Card>
+    <CollectionCard
+      label={noun.many}
+      list={names}
+      of={of}
+      create={create}
+      purpose={list.item.description.split('\n\n')[0]}
+    />
   );
 }
 

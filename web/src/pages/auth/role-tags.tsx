@@ -3,7 +3,7 @@ import '../../components/daily.css';
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { CopyButton } from '../../components/copy.tsx';
 import { Card, Rows, Warnings } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
@@ -19,8 +19,7 @@ export function RoleTags({
   readonly role: string;
 }) {
   const [response, setResponse] = useState<ApiResponse>();
-  const request = `auth/${mount}role/${role}/tag`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`auth/${mount}role/${role}/tag`, 'update');
   const value = String(response?.data['tag_value']);
   return (
     <Card title="Role tags">
@@ -32,7 +31,7 @@ export function RoleTags({
         options={{ mount: `auth/${mount}` }}
         help={{ policies: 'Some of the policies of the role. All of them when empty.' }}
         submit="Generate role tag"
-        why={whyNot(request, 'update')}
+        why={whyNot}
         before={async () => setResponse(undefined)}
         onDone={setResponse}
       />

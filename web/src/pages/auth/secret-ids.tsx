@@ -194,10 +194,7 @@ function SecretId({
           danger
           title="Destroy this secret ID?"
           confirm="Destroy"
-          act={async () => {
-            await call(approleSecretIdAccessorDestroy, 'update', values, options);
-            onEnded();
-          }}
+          act={() => call(approleSecretIdAccessorDestroy, 'update', values, options).then(onEnded)}
         >
           <p>
             The application can no longer log in with it. Existing tokens stay valid.

@@ -5,7 +5,7 @@ import { Link } from 'wouter';
 import { type ApiResponse, call } from '../../api/call.ts';
 import { capabilitiesOn } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial, useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { SecretValue, useShownOnce } from '../../components/copy.tsx';
@@ -108,12 +108,11 @@ function IssuedCredentials({
 /** The card that shows the current access key of a static role. */
 export function StaticKey({ mount, name }: Entry) {
   const [answer, setAnswer] = useState<ApiResponse>();
-  const path = `${mount}static-creds/${name}`;
   return (
     <Card title="Credentials">
       <Form
         submit="Get credentials"
-        why={useDenialReason([path])(path, 'read')}
+        why={useDenial(`${mount}static-creds/${name}`, 'read')}
         act={async () => setAnswer(await call(awsStaticCreds, 'read', { name }, { mount }))}
       >
         {answer !== undefined && (

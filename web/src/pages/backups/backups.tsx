@@ -161,7 +161,7 @@ function Backup({ row, again }: { readonly row: BackupRow; readonly again: () =>
           { term: 'Recovery window', value: isUnknown ? 'unknown' : windowsText(row.windows) },
           ...(row.recovery_window ? windowRows(row.recovery_window) : []),
           { term: 'Next full backup', value: utcText(row.next_full) },
-          ...(proof?.passed ? [{ term: 'Restore test', value: restoreTestText(proof) }] : []),
+          proof?.passed && { term: 'Restore test', value: restoreTestText(proof) },
         ]}
       />
       <ErrorNotice error={failure} />

@@ -2,7 +2,7 @@
 import type { BackupStatus } from '@holdfast/api/backup';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { itemExists } from '../../api/item-exists.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, Loading, Notice, PageHeader } from '../../components/page.tsx';
@@ -51,8 +51,7 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
     initial: { ...DEFAULTS, path_prefix: directory },
     values: { name },
   });
-  const path = `${BACKUP_PATH}config/${name}`;
-  const whyNot = useDenialReason(name === '' ? [] : [path]);
+  const whyNot = useDenial(name === '' ? undefined : `${BACKUP_PATH}config/${name}`, 'sudo');
   const isProposed = directory !== '' && form.typed['path_prefix'] === directory;
   // When the storage type changes, clear or restore the proposed directory, which makes no sense as a bucket prefix.
   const type: typeof form.type = (field, value) => {
@@ -61,18 +60,17 @@ function NewBackup({ status }: { readonly status: BackupStatus | undefined }) {
     if (value === 'aws-s3' && isProposed) form.type('path_prefix', '');
     if (value === 'local' && form.typed['path_prefix'] === '') form.type('path_prefix', directory);
   };
-  const requireUnusedName = async (): Promise<void> => {
-    if (await itemExists(sysBackupConfig, { name }))
-      throw new Error('A backup with this name already exists.');
-  };
   return (
     <Card title="New backup">
       <CheckedForm
         form={{ ...form, type }}
         {...backupFields(form)}
         submit="Save"
-        why={name === '' ? 'Enter a name.' : whyNot(path, 'sudo')}
-        before={requireUnusedName}
+        why={name === '' ? 'Enter a name.' : whyNot}
+        before={async () => {
+          if (await itemExists(sysBackupConfig, { name }))
+            throw new Error('A backup with this name already exists.');
+        }}
         onDone={() => go(`/backups?new=${encodeURIComponent(name)}`)}
         after={
           isProposed && (

@@ -4,7 +4,7 @@
  */
 import { databaseRotateRoot, databaseStatus } from '@holdfast/api/endpoints/database';
 import { call, type Json } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
@@ -22,8 +22,7 @@ const PROBLEMS = {
 
 export function ConnectionState({ mount, name }: Entry) {
   const { answer, error, loading, again } = useRead(databaseStatus, { name }, { mount });
-  const rotation = `${mount}rotate-root/${name}`;
-  const whyNot = useDenialReason([rotation]);
+  const whyNot = useDenial(`${mount}rotate-root/${name}`, 'update');
   return (
     <Card title="State">
       <ErrorNotice error={error} title="The connection cannot be checked" />
@@ -35,13 +34,10 @@ export function ConnectionState({ mount, name }: Entry) {
           label="Rotate root password"
           kind="secondary"
           danger
-          why={whyNot(rotation, 'update')}
+          why={whyNot}
           title={`Rotate the root password of ${name}?`}
           confirm="Rotate"
-          act={async () => {
-            await call(databaseRotateRoot, 'update', { name }, { mount });
-            again();
-          }}
+          act={() => call(databaseRotateRoot, 'update', { name }, { mount }).then(again)}
         >
           <p>
             Only the engine will know the new password. Other clients that share this user are locked out.

@@ -5,17 +5,17 @@
  */
 
 import { sysGenerateOperationTokenAttempt } from '@holdfast/api/endpoints/sys-generate-root';
-import { useEffect, useState } from 'react';
+import { useEffect } from 'react';
 import { call } from '../../api/call.ts';
 import { decodeToken, newOtp } from '../../api/operation-token.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { keyName } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
 import { CommandBox, CopyButton } from '../../components/copy.tsx';
-import { TokenField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
 import { ErrorNotice, Loading, Notice } from '../../components/page.tsx';
+import { PastedToken } from '../../components/pasted-token.tsx';
 import { countedText } from '../../components/time.ts';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import {
@@ -84,7 +84,7 @@ function NewToken() {
 
 /** Whether a key ceremony has refused this browser for want of a token. */
 export function needsToken(error: unknown): boolean {
-  return error instanceof ServerError && error.status === 403;
+  return hasStatus(error, 403);
 }
 
 /** The form for pasting an existing DR operation token or batch token. */
@@ -194,27 +194,5 @@ function DecodeToken({ delivered, otp }: { readonly delivered: string; readonly 
       help="All keys were entered. The last holder did not use the link, and has this token on their screen."
       take={(pasted) => storeDecodedToken(pasted, otp)}
     />
-  );
-}
-
-/** A form with one token field. `take` receives the submitted token. */
-export function PastedToken({
-  label,
-  help,
-  take,
-}: {
-  readonly label: string;
-  readonly help: string;
-  readonly take: (token: string) => void;
-}) {
-  const [token, setToken] = useState('');
-  return (
-    <Form
-      submit="Use this token"
-      why={token === '' ? 'Paste the token.' : undefined}
-      act={async () => take(token)}
-    >
-      <TokenField label={label} help={help} value={token} onChange={setToken} />
-    </Form>
   );
 }

@@ -21,17 +21,9 @@ import { downloadText } from '../../components/copy.tsx';
 import { TextArea, TokenField } from '../../components/field.tsx';
 import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
-import {
-  Card,
-  ErrorNotice,
-  Loading,
-  Notice,
-  Progress,
-  Table,
-  Tag,
-  Warnings,
-} from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, Notice, Progress, Tag, Warnings } from '../../components/page.tsx';
 import { msText, numberText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useSecret } from '../../session/use-store.ts';
@@ -105,19 +97,14 @@ function ClusterDrills({ options }: Access) {
       {drills.length > 1 && (
         <Filtered label="Drills" items={drills} text={({ finished }) => utcText(finished)}>
           {(page) => (
-            <Table label="All drills" columns={['Drill', 'Outcome', 'Time to serve (RTO)']}>
-              {page.map(({ id, finished, passed, time_to_serve_ms }) => (
-                <tr key={id}>
-                  <td>
-                    <Link href={`/dr/drills?id=${encodeURIComponent(id)}`}>{utcText(finished)}</Link>
-                  </td>
-                  <td>
-                    <Outcome passed={passed} />
-                  </td>
-                  <td>{time_to_serve_ms > 0 ? msText(time_to_serve_ms) : '–'}</td>
-                </tr>
-              ))}
-            </Table>
+            <ItemTable label="All drills" items={page}>
+              {({ id, finished, passed, time_to_serve_ms }) => ({
+                key: id,
+                Drill: <Link href={`/dr/drills?id=${encodeURIComponent(id)}`}>{utcText(finished)}</Link>,
+                Outcome: <Outcome passed={passed} />,
+                'Time to serve (RTO)': time_to_serve_ms > 0 ? msText(time_to_serve_ms) : '–',
+              })}
+            </ItemTable>
           )}
         </Filtered>
       )}

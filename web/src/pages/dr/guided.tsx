@@ -17,7 +17,7 @@ import { withSighting } from '@holdfast/api/who-serves';
 import { useEffect, useRef, useState } from 'react';
 import { Link } from 'wouter';
 import { call, type Json } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import { NO_FENCING } from '../../cluster/labels.ts';
 import { usePeerProbe } from '../../cluster/lookout.ts';
@@ -214,7 +214,7 @@ function Steps(props: StepsProps) {
     { dr_operation_token: token, dry_run: true },
     { token: null, operation: 'update', when: Boolean(token) && !props.running },
   );
-  const isRefused = dryRun.error instanceof ServerError && dryRun.error.status === 403;
+  const isRefused = hasStatus(dryRun.error, 403);
   const missingAuth =
     !token || isRefused
       ? `Step 2 needs ${isRefused ? 'another' : 'a'} token, or the key holders.`

@@ -11,7 +11,7 @@ import {
 } from '@holdfast/api/endpoints/sys-replication-safety';
 import { sysReplicationDrStatus } from '@holdfast/api/endpoints/sys-replication-status';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 import type { StatusLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
@@ -121,9 +121,8 @@ function SuspendResumeButton({
   readonly onDone: () => void;
 }) {
   const endpoint = isSuspended ? sysReplicationDrSafetyResume : sysReplicationDrSafetySuspend;
-  const path = `sys/${endpoint.path}`;
   const action = {
-    why: useDenialReason([path])(path, 'update', 'sudo'),
+    why: useDenial(`sys/${endpoint.path}`, 'update', 'sudo'),
     act: () => call(endpoint, 'update').then(onDone),
   };
   return isSuspended ? (

@@ -7,7 +7,8 @@ import { useRead } from '../../api/use-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
-import { Card, Table } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card } from '../../components/page.tsx';
 import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { mountTypeLabel, parseMounts } from '../secrets/mounts.ts';
 import { type Alias, aliasOf, type Kind } from './kinds.ts';
@@ -31,13 +32,28 @@ export function Aliases({
     .filter((alias) => alias.id !== '');
   return (
     <Card title={isGroup ? 'External group' : 'Logs in as'}>
-      {aliases.length > 0 && (
-        <Table label="Aliases" columns={['Name', 'Auth method', 'Remove']}>
-          {aliases.map((alias) => (
-            <AliasRow key={alias.id} kind={kind} alias={alias} onChange={onChange} />
-          ))}
-        </Table>
-      )}
+      <ItemTable label="Aliases" items={aliases}>
+        {(alias) => ({
+          key: alias.id,
+          Name: <strong className="wide-name">{alias.name}</strong>,
+          'Auth method': alias.mount,
+          Remove: (
+            <ActionButton
+              label="Remove"
+              danger
+              title={`Remove the alias ${alias.name}?`}
+              confirm="Remove"
+              act={() => call(kind.alias, 'delete', { id: alias.id }).then(onChange)}
+            >
+              <p>
+                {kind.name === 'groups'
+                  ? 'Members are removed from the group at their next login.'
+                  : 'The next login of this user creates a new entity.'}
+              </p>
+            </ActionButton>
+          ),
+        })}
+      </ItemTable>
       {aliases.length === 0 && <p className="muted">No alias yet.</p>}
       {(!isGroup || aliases.length === 0) && (
         <details key={aliases.length} className="more">
@@ -46,43 +62,6 @@ export function Aliases({
         </details>
       )}
     </Card>
-  );
-}
-
-function AliasRow({
-  kind,
-  alias,
-  onChange,
-}: {
-  readonly kind: Kind;
-  readonly alias: Alias;
-  readonly onChange: () => void;
-}) {
-  return (
-    <tr>
-      <td>
-        <strong className="wide-name">{alias.name}</strong>
-      </td>
-      <td>{alias.mount}</td>
-      <td>
-        <ActionButton
-          label="Remove"
-          danger
-          title={`Remove the alias ${alias.name}?`}
-          confirm="Remove"
-          act={async () => {
-            await call(kind.alias, 'delete', { id: alias.id });
-            onChange();
-          }}
-        >
-          <p>
-            {kind.name === 'groups'
-              ? 'Members are removed from the group at their next login.'
-              : 'The next login of this user creates a new entity.'}
-          </p>
-        </ActionButton>
-      </td>
-    </tr>
   );
 }
 

@@ -1,7 +1,7 @@
 /** One entity or group: its policies, its aliases, and its deletion. */
 
 import { call, type Json } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -10,7 +10,6 @@ import { utcText } from '../../components/time.ts';
 import { CheckedForm } from '../../forms/checked-form.tsx';
 import { type Editing, SummaryCard } from '../../forms/summary-card.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
-import { useGo } from '../../leaving/use-go.ts';
 import { identityRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { Aliases } from './aliases.tsx';
@@ -23,8 +22,7 @@ export default function MemberPage() {
   const { tab, name: id } = useRouteParams();
   const kind = tab === 'groups' ? KINDS.groups : KINDS.entities;
   const { answer, error, loading, again } = useRead(kind.item, { id });
-  const request = `${kind.request}/id/${id}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`${kind.request}/id/${id}`, 'update');
   const data = answer?.data;
   return (
     <>
@@ -48,7 +46,7 @@ export default function MemberPage() {
           data={data}
           fields={['policies', 'metadata']}
           facts={factsOf(kind, data)}
-          why={whyNot(request, 'update')}
+          why={whyNot}
           savedText="Saved. It applies from the next request."
           onSaved={again}
         >
@@ -117,9 +115,7 @@ function MemberForm({ kind, id, data, ...editing }: MemberProps & Editing) {
 }
 
 function MemberActions({ kind, id, data, onChange }: MemberProps & { readonly onChange: () => void }) {
-  const go = useGo();
-  const request = `${kind.request}/id/${id}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`${kind.request}/id/${id}`, 'delete');
   const name = String(data['name']);
   return (
     <ActionsCard title={kind.one === 'group' ? 'Group actions' : 'Entity actions'}>
@@ -132,11 +128,9 @@ function MemberActions({ kind, id, data, onChange }: MemberProps & { readonly on
             ? 'Its members lose its policies immediately.'
             : 'Invalidates all its tokens. The next login creates a new entity.'
         }
-        why={whyNot(request, 'delete')}
-        act={async () => {
-          await call(kind.item, 'delete', { id });
-          go(identityRoute(kind.name));
-        }}
+        why={whyNot}
+        act={() => call(kind.item, 'delete', { id })}
+        leavesTo={identityRoute(kind.name)}
       >
         {kind.name === 'groups'
           ? 'The members are kept. They lose the permissions that only this group granted.'

@@ -4,19 +4,9 @@ import '../../components/daily.css';
 import { isDenied } from '../../api/denied.ts';
 import { listing } from '../../api/reach.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Filtered } from '../../components/filtered.tsx';
-import {
-  Card,
-  Empty,
-  ErrorNotice,
-  Loading,
-  PageHeader,
-  type Tab,
-  Table,
-  Tabs,
-  useOpenTab,
-} from '../../components/page.tsx';
-import { createIdentityRoute, type IdentityKind, identityRoute, memberRoute } from '../../route-paths.ts';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, Empty, ErrorNotice, Loading, type Tab, TabbedHeader } from '../../components/page.tsx';
+import { createIdentityRoute, identityRoute, memberRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { type Alias, KINDS, type Kind, type Member } from './kinds.ts';
 import { useMembers } from './use-members.ts';
@@ -27,20 +17,13 @@ const TABS: readonly Tab[] = [
   { to: identityRoute('aliases'), label: 'Aliases' },
 ];
 
-const COLUMNS: Readonly<Record<IdentityKind, readonly string[]>> = {
-  entities: ['Name', 'Logs in as'],
-  groups: ['Name', 'Entities', 'External group'],
-};
-
 export default function Identity() {
   const { tab } = useRouteParams();
-  const part = useOpenTab(TABS);
   return (
     <>
-      <PageHeader title="Identity" part={part}>
+      <TabbedHeader title="Identity" tabs={TABS}>
         People and machines keep one identity across all auth methods.
-      </PageHeader>
-      <Tabs label="Identity" tabs={TABS} />
+      </TabbedHeader>
       {tab === 'aliases' ? (
         <Aliases />
       ) : (
@@ -70,29 +53,23 @@ function Listed({ kind }: { readonly kind: Kind }) {
           {kind.text}
         </Empty>
       )}
-      {members.length > 0 && (
-        <Filtered label={kind.many} items={members} text={searchText}>
-          {(shown) => (
-            <Table label={kind.many} columns={COLUMNS[kind.name]}>
-              {shown.map((member) => (
-                <tr key={member.id}>
-                  <td>
-                    <ItemLink
-                      reads={`${kind.request}/id/${member.id}`}
-                      href={memberRoute(kind.name, member.id)}
-                      className="wide-name"
-                    >
-                      <strong>{member.name}</strong>
-                    </ItemLink>
-                  </td>
-                  {member.entities !== undefined && <td>{member.entities}</td>}
-                  <td>{member.aliases.map(aliasText).join(', ') || <span className="muted">–</span>}</td>
-                </tr>
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <ItemTable label={kind.many} items={members} text={searchText}>
+        {(member) => ({
+          key: member.id,
+          Name: (
+            <ItemLink
+              reads={`${kind.request}/id/${member.id}`}
+              href={memberRoute(kind.name, member.id)}
+              className="wide-name"
+            >
+              <strong>{member.name}</strong>
+            </ItemLink>
+          ),
+          ...(kind.name === 'groups'
+            ? { Entities: member.entities, 'External group': aliasesOf(member) }
+            : { 'Logs in as': aliasesOf(member) }),
+        })}
+      </ItemTable>
     </Card>
   );
 }
@@ -121,40 +98,32 @@ function Aliases() {
       {!loading && rows.length === 0 && (
         <Empty title="There are no aliases yet">A user's first login creates one.</Empty>
       )}
-      {rows.length > 0 && (
-        <Filtered
-          label="Aliases"
-          items={rows}
-          text={({ member, alias }) => `${aliasText(alias)} ${member.name}`}
-        >
-          {(shown) => (
-            <Table label="Aliases" columns={['User or group', 'Auth method', 'Maps to']}>
-              {shown.map(({ kind, member, alias }) => (
-                <tr key={alias.id}>
-                  <td>
-                    <span className="wide-name">{alias.name}</span>
-                  </td>
-                  <td>{alias.mount}</td>
-                  <td>
-                    <ItemLink
-                      reads={`${kind.request}/id/${member.id}`}
-                      href={memberRoute(kind.name, member.id)}
-                    >
-                      {member.name}
-                    </ItemLink>
-                  </td>
-                </tr>
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <ItemTable
+        label="Aliases"
+        items={rows}
+        text={({ member, alias }) => `${aliasText(alias)} ${member.name}`}
+      >
+        {({ kind, member, alias }) => ({
+          key: alias.id,
+          'User or group': <span className="wide-name">{alias.name}</span>,
+          'Auth method': alias.mount,
+          'Maps to': (
+            <ItemLink reads={`${kind.request}/id/${member.id}`} href={memberRoute(kind.name, member.id)}>
+              {member.name}
+            </ItemLink>
+          ),
+        })}
+      </ItemTable>
     </Card>
   );
 }
 
 function aliasText(alias: Alias): string {
   return `${alias.name} (${alias.mount})`;
+}
+
+function aliasesOf({ aliases }: Member) {
+  return aliases.map(aliasText).join(', ') || <span className="muted">–</span>;
 }
 
 function searchText(member: Member): string {

@@ -3,15 +3,13 @@
 import { identityEntityMerge } from '@holdfast/api/endpoints/identity';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { warningsStore } from '../../cluster/watch.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { CheckboxField, SelectField } from '../../components/field.tsx';
 import { conflictsOf, KINDS, memberText } from './kinds.ts';
 import { useMembers } from './use-members.ts';
-
-const REQUEST = 'identity/entity/merge';
 
 export function MergeAction({
   id,
@@ -24,7 +22,7 @@ export function MergeAction({
   readonly onDone: () => void;
 }) {
   const { members } = useMembers(KINDS.entities);
-  const whyNot = useDenialReason([REQUEST]);
+  const whyNot = useDenial('identity/entity/merge', 'update');
   const [fromId, setFrom] = useState('');
   const [kept, setKept] = useState<Readonly<Record<string, string>>>({});
   const [force, setForce] = useState(false);
@@ -43,7 +41,7 @@ export function MergeAction({
         confirm="Merge"
         danger
         kind="secondary"
-        why={whyNot(REQUEST, 'update') ?? (others.length === 0 ? 'There is no other entity.' : undefined)}
+        why={whyNot ?? (others.length === 0 ? 'There is no other entity.' : undefined)}
         blocked={from === undefined ? 'Choose the entity to merge.' : undefined}
         act={async () => {
           const { warnings } = await call(identityEntityMerge, 'update', {

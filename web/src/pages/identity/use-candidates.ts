@@ -1,7 +1,7 @@
 /** The entities or groups that a group can have as members: those of its namespace and of its ancestors. */
 import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { ancestorsOf, homeStore, isWithin } from '../../session/namespace.ts';
 import { useNamespace, useStore } from '../../session/use-store.ts';
 import { type Kind, type Member, membersIn } from './kinds.ts';
@@ -75,7 +75,7 @@ async function listIn(
     const { data } = await call(kind.ids, 'list', {}, { namespace, signal });
     return membersIn(data).map((member) => ({ ...member, namespace }));
   } catch (error) {
-    return error instanceof ServerError && error.status === 404 ? [] : undefined;
+    return hasStatus(error, 404) ? [] : undefined;
   }
 }
 

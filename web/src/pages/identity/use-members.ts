@@ -1,4 +1,4 @@
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { type Kind, type Member, membersIn } from './kinds.ts';
 
@@ -12,6 +12,6 @@ export type Members = {
 export function useMembers(kind: Kind): Members {
   const { answer, error, loading } = useRead(kind.ids, {}, { operation: 'list' });
   // An empty list is a 404.
-  const isNone = error instanceof ServerError && error.status === 404;
+  const isNone = hasStatus(error, 404);
   return { members: membersIn(answer?.data), loading, error: isNone ? undefined : error };
 }

@@ -2,13 +2,12 @@
 import type { Endpoint } from '@holdfast/api';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { Card, Notice } from '../../components/page.tsx';
 
 export function BindRotation({ mount, endpoint }: { readonly mount: string; readonly endpoint: Endpoint }) {
   const [isRotated, setRotated] = useState(false);
-  const request = mount + endpoint.path;
   return (
     <Card title="Bind password">
       {isRotated && <Notice tone="success" live title="The bind password is rotated." />}
@@ -16,7 +15,7 @@ export function BindRotation({ mount, endpoint }: { readonly mount: string; read
       <div>
         <ActionButton
           label="Rotate bind password"
-          why={useDenialReason([request])(request, 'update')}
+          why={useDenial(mount + endpoint.path, 'update')}
           title="Rotate the bind password?"
           confirm="Rotate"
           act={async () => {

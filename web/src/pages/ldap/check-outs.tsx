@@ -12,7 +12,8 @@ import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Table, Tag, Warnings } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, ErrorNotice, Tag, Warnings } from '../../components/page.tsx';
 import { useSending } from '../../components/use-sending.ts';
 import { confirmBeforeLeaving } from '../../leaving/guards.ts';
 import { IssuedCredentials } from '../accounts/credentials.tsx';
@@ -52,32 +53,25 @@ export function CheckOuts({ mount, name, saves }: Entry & { readonly saves: numb
       <ErrorNotice error={failure} title="No account was checked out" />
       <Warnings lines={answer?.warnings ?? []} />
       {loan !== undefined && <IssuedCredentials answer={loan} ending="checks this account in" />}
-      {accounts.length > 0 && (
-        <Table label="Accounts" columns={['Account', 'Status', 'Borrowing entity', 'Check-in']}>
-          {accounts.map(([account, { available, borrower_entity_id: entity }]) => (
-            <tr key={account}>
-              <td>{account}</td>
-              <td>
-                {available ? <Tag tone="success">Available</Tag> : <Tag tone="warning">Checked out</Tag>}
-              </td>
-              <td>{entity}</td>
-              <td>
-                {!available && (
-                  <ActionButton
-                    label="Check in"
-                    why={mayForce ? undefined : whyNot(own, 'update')}
-                    title={`Check ${account} in?`}
-                    confirm="Check in"
-                    act={() => checkIn(account)}
-                  >
-                    <p>Its password is rotated, and the borrower can no longer use it.</p>
-                  </ActionButton>
-                )}
-              </td>
-            </tr>
-          ))}
-        </Table>
-      )}
+      <ItemTable label="Accounts" items={accounts}>
+        {([account, { available, borrower_entity_id: entity }]) => ({
+          key: account,
+          Account: account,
+          Status: available ? <Tag tone="success">Available</Tag> : <Tag tone="warning">Checked out</Tag>,
+          'Borrowing entity': entity,
+          'Check-in': !available && (
+            <ActionButton
+              label="Check in"
+              why={mayForce ? undefined : whyNot(own, 'update')}
+              title={`Check ${account} in?`}
+              confirm="Check in"
+              act={() => checkIn(account)}
+            >
+              <p>Its password is rotated, and the borrower can no longer use it.</p>
+            </ActionButton>
+          ),
+        })}
+      </ItemTable>
       <div className="form-actions">
         {loan === undefined ? (
           <Button

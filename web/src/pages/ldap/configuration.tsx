@@ -1,6 +1,6 @@
 /** The directory of an LDAP engine. */
 import { ldapConfig, ldapRotateRoot } from '@holdfast/api/endpoints/ldap';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { groupsOf } from '../../forms/groups.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { EngineHeader } from '../accounts/engine-header.tsx';
@@ -27,7 +27,6 @@ const UNSET = { url: '' };
 
 export default function Configuration() {
   const { mount } = useRouteParams();
-  const request = mount + ldapConfig.path;
   return (
     <>
       <EngineHeader engine={LDAP} mount={mount} />
@@ -36,7 +35,7 @@ export default function Configuration() {
         title="Directory"
         endpoint={ldapConfig}
         options={{ mount }}
-        why={useDenialReason([request])(request, 'update')}
+        why={useDenial(mount + ldapConfig.path, 'update')}
         unset={UNSET}
         form={(initial) => ({ ...FORM, initial })}
       />

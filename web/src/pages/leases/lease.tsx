@@ -1,21 +1,21 @@
 /** One lease: see, renew, revoke. */
 import { sysLeasesLookup, sysLeasesRenew, sysLeasesRevoke } from '@holdfast/api/endpoints/sys-leases';
 import { useState } from 'react';
-import { type ApiResponse, call } from '../../api/call.ts';
+import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { text } from '../../cluster/json-fields.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { TextField } from '../../components/field.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
-import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows, Warnings } from '../../components/page.tsx';
+import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
 import { leasesArea } from '../../navigation.ts';
 import { leasesRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { parentOf } from '../secrets/path.ts';
+import { LeaseActions } from './lease-actions.tsx';
 
 const RENEW = 'sys/leases/renew';
 const REVOKE = 'sys/leases/revoke';
@@ -23,8 +23,6 @@ const REVOKE = 'sys/leases/revoke';
 export default function Lease() {
   const { path: id } = useRouteParams();
   const whyNot = useDenialReason([RENEW, REVOKE]);
-  const [increment, setIncrement] = useState('');
-  const [renewed, setRenewed] = useState<ApiResponse>();
   const [revoked, setRevoked] = useState(false);
   const { answer, error, loading, again } = useRead(
     sysLeasesLookup,
@@ -81,57 +79,35 @@ export default function Lease() {
               ]}
             />
           </Card>
-          <Card title="Lease actions">
-            {renewed !== undefined && <Notice tone="success" live title="Renewed" />}
-            <Warnings lines={renewed?.warnings ?? []} />
-            <div className="actions-list">
-              <ActionRow
-                title="Renew"
-                text="Extends the lease, up to its maximum TTL. Renew tokens under Tokens."
+          <LeaseActions
+            what="lease"
+            isRenewable={data['renewable'] === true}
+            why={whyNot(RENEW, 'update')}
+            renew={(asked) => call(sysLeasesRenew, 'update', { lease_id: id, ...asked })}
+            onRenewed={again}
+          >
+            <ActionRow
+              title="Revoke"
+              text="Revokes it immediately. Revoking the lease of a token revokes that token and all its child tokens."
+            >
+              <ActionButton
+                label="Revoke lease"
+                danger
+                why={whyNot(REVOKE, 'update')}
+                title="Revoke the lease?"
+                confirm="Revoke"
+                typed="revoke"
+                act={async () => {
+                  await call(sysLeasesRevoke, 'update', { lease_id: id });
+                  setRevoked(true);
+                }}
               >
-                <ActionButton
-                  label="Renew lease"
-                  why={data['renewable'] === true ? whyNot(RENEW, 'update') : 'This lease is not renewable.'}
-                  title="Renew the lease?"
-                  confirm="Renew"
-                  act={async () => {
-                    const asked = increment.trim() === '' ? {} : { increment: increment.trim() };
-                    setRenewed(await call(sysLeasesRenew, 'update', { lease_id: id, ...asked }));
-                    again();
-                  }}
-                >
-                  <TextField
-                    label="Increment"
-                    optional
-                    value={increment}
-                    onChange={setIncrement}
-                    help="From now, for example 8h. The default is its original TTL."
-                  />
-                </ActionButton>
-              </ActionRow>
-              <ActionRow
-                title="Revoke"
-                text="Revokes it immediately. Revoking the lease of a token revokes that token and all its child tokens."
-              >
-                <ActionButton
-                  label="Revoke lease"
-                  danger
-                  why={whyNot(REVOKE, 'update')}
-                  title="Revoke the lease?"
-                  confirm="Revoke"
-                  typed="revoke"
-                  act={async () => {
-                    await call(sysLeasesRevoke, 'update', { lease_id: id });
-                    setRevoked(true);
-                  }}
-                >
-                  <p>
-                    <code>{id}</code>
-                  </p>
-                </ActionButton>
-              </ActionRow>
-            </div>
-          </Card>
+                <p>
+                  <code>{id}</code>
+                </p>
+              </ActionButton>
+            </ActionRow>
+          </LeaseActions>
         </>
       )}
     </>

@@ -9,7 +9,7 @@ import { Timer } from 'lucide-react';
 import { type FormEvent, useState } from 'react';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
@@ -17,8 +17,9 @@ import { Button } from '../../components/button.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
 import { NameList } from '../../components/name-list.tsx';
-import { Card, Empty, PageHeader, Table } from '../../components/page.tsx';
+import { Card, Empty, PageHeader } from '../../components/page.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { leasesArea } from '../../navigation.ts';
 import { leaseRoute, leasesRoute } from '../../route-paths.ts';
@@ -34,16 +35,13 @@ function RefusedRevocations() {
   return (
     <Card title="Failing revocations">
       <p>These secrets may still work. The server retries every ten minutes.</p>
-      <Table label="Failing revocations" columns={['Lease', 'Reason']}>
-        {leases.map(({ lease_id, error }) => (
-          <tr key={lease_id}>
-            <td>
-              <Link href={leaseRoute(lease_id)}>{lease_id}</Link>
-            </td>
-            <td>{error}</td>
-          </tr>
-        ))}
-      </Table>
+      <ItemTable label="Failing revocations" items={leases}>
+        {({ lease_id, error }) => ({
+          key: lease_id,
+          Lease: <Link href={leaseRoute(lease_id)}>{lease_id}</Link>,
+          Reason: error,
+        })}
+      </ItemTable>
     </Card>
   );
 }
@@ -97,22 +95,18 @@ export default function Leases() {
 }
 
 function RevokePrefix({ prefix, onDone }: { readonly prefix: string; readonly onDone: () => void }) {
-  const request = `sys/leases/revoke-prefix/${prefix}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`sys/leases/revoke-prefix/${prefix}`, 'update', 'sudo');
   return (
     <ActionsCard title="All leases below this prefix">
       <ActionRow title="Revoke" text="Revokes all of them immediately, with the tokens they belong to.">
         <ActionButton
           label="Revoke all below"
           danger
-          why={whyNot(request, 'update', 'sudo')}
+          why={whyNot}
           title={`Revoke all leases below ${prefix}?`}
           confirm="Revoke"
           typed={confirmWord(prefix)}
-          act={async () => {
-            await call(sysLeasesRevokePrefix, 'update', { prefix });
-            onDone();
-          }}
+          act={() => call(sysLeasesRevokePrefix, 'update', { prefix }).then(onDone)}
         >
           <p>
             Everything that was issued under <strong>{prefix}</strong> stops working.

@@ -12,7 +12,6 @@ import { useRead } from '../../api/use-read.ts';
 import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 
 export const CRUMBS = [{ to: '/mfa', label: 'Login MFA' }] as const;
 
@@ -41,7 +40,6 @@ export function Edit({
   readonly deletion: string;
   readonly children: (stored: Stored) => ReactNode;
 }) {
-  const go = useGo();
   const { answer, error, loading, again } = useRead(endpoint, values);
   const data = answer?.data;
   const { path } = endpointRequest(endpoint, 'read', values);
@@ -66,10 +64,8 @@ export function Edit({
               name={name}
               text={deletion}
               why={whyNot(path, 'delete')}
-              act={async () => {
-                await call(endpoint, 'delete', values);
-                go('/mfa');
-              }}
+              act={() => call(endpoint, 'delete', values)}
+              leavesTo="/mfa"
             />
           </ActionsCard>
         </>

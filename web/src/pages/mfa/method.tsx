@@ -4,7 +4,7 @@ import { mfaTotpMethod, mfaTotpMethods } from '@holdfast/api/endpoints/identity-
 import { ButtonLink } from '../../components/button.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { mfaRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
@@ -36,23 +36,18 @@ export default function MethodPage() {
     >
       {(stored) => (
         <>
-          <SummaryCard
+          <EndpointCard
             {...stored}
             endpoint={mfaTotpMethod}
             fields={FORM.fields}
             labels={FORM.labels}
             facts={[{ term: 'ID', value: <code>{id}</code> }]}
-          >
-            {(editing, data) => (
-              <EndpointForm
-                {...FORM}
-                {...editing}
-                endpoint={mfaTotpMethod}
-                initial={{ ...data, method_name: data['name'] }}
-                values={{ method_id: id }}
-              />
-            )}
-          </SummaryCard>
+            form={(data) => ({
+              ...FORM,
+              initial: { ...data, method_name: data['name'] },
+              values: { method_id: id },
+            })}
+          />
           <Secrets methodId={id} />
         </>
       )}

@@ -5,9 +5,10 @@ import type { ReactNode } from 'react';
 import type { Json } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Filtered } from '../../components/filtered.tsx';
 import { ItemLink } from '../../components/item-link.tsx';
-import { Card, Empty, ErrorNotice, Loading, PageHeader, Table } from '../../components/page.tsx';
+import type { Cells } from '../../components/item-table.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
 import { mfaRoute } from '../../route-paths.ts';
 import { textsOf } from '../identity/kinds.ts';
 import { type Listed, methodName, useListed } from './use-listed.ts';
@@ -24,7 +25,6 @@ export default function Mfa() {
       <Listing
         title="Methods"
         list={methods}
-        columns={['Method', 'ID', 'Self-enrollment']}
         empty="There is no MFA method"
         create={
           <ButtonLink
@@ -36,22 +36,23 @@ export default function Mfa() {
           </ButtonLink>
         }
       >
-        {(method) => [
-          <ItemLink
-            key="name"
-            reads={`identity/mfa/method/totp/${method['id']}`}
-            href={mfaRoute('methods', String(method['id']))}
-          >
-            {methodName(method)}
-          </ItemLink>,
-          <code key="id">{String(method['id'])}</code>,
-          method['enable_self_enrollment'] ? 'on' : 'off',
-        ]}
+        {(method) => ({
+          key: String(method['id']),
+          Method: (
+            <ItemLink
+              reads={`identity/mfa/method/totp/${method['id']}`}
+              href={mfaRoute('methods', String(method['id']))}
+            >
+              {methodName(method)}
+            </ItemLink>
+          ),
+          ID: <code>{String(method['id'])}</code>,
+          'Self-enrollment': method['enable_self_enrollment'] ? 'on' : 'off',
+        })}
       </Listing>
       <Listing
         title="Enforcements"
         list={enforcements}
-        columns={['Enforcement', 'Methods', 'Applies to']}
         empty="No login requires MFA"
         create={
           <ButtonLink
@@ -62,17 +63,19 @@ export default function Mfa() {
           </ButtonLink>
         }
       >
-        {(enforcement) => [
-          <ItemLink
-            key="name"
-            reads={`identity/mfa/login-enforcement/${enforcement['name']}`}
-            href={mfaRoute('enforcements', String(enforcement['name']))}
-          >
-            {String(enforcement['name'])}
-          </ItemLink>,
-          textsOf(enforcement['mfa_method_ids']).map(nameOf).join(' or '),
-          targetsText(enforcement),
-        ]}
+        {(enforcement) => ({
+          key: String(enforcement['id']),
+          Enforcement: (
+            <ItemLink
+              reads={`identity/mfa/login-enforcement/${enforcement['name']}`}
+              href={mfaRoute('enforcements', String(enforcement['name']))}
+            >
+              {String(enforcement['name'])}
+            </ItemLink>
+          ),
+          Methods: textsOf(enforcement['mfa_method_ids']).map(nameOf).join(' or '),
+          'Applies to': targetsText(enforcement),
+        })}
       </Listing>
     </>
   );
@@ -81,17 +84,15 @@ export default function Mfa() {
 function Listing({
   title,
   list,
-  columns,
   empty,
   create,
   children: cellsOf,
 }: {
   readonly title: string;
   readonly list: Listed;
-  readonly columns: readonly string[];
   readonly empty: string;
   readonly create: ReactNode;
-  readonly children: (item: Json) => readonly ReactNode[];
+  readonly children: (item: Json) => Cells;
 }) {
   if (isDenied(list.error))
     return (
@@ -104,26 +105,14 @@ function Listing({
       <ErrorNotice error={list.error} title="The list cannot be read" />
       {list.loading && <Loading what="Loading the list" />}
       {!list.loading && list.error === undefined && list.items.length === 0 && <Empty title={empty} />}
-      {list.items.length > 0 && (
-        <Filtered
-          label={title}
-          scope={`${title.toLowerCase()}-`}
-          items={list.items}
-          text={(item) => `${item['name'] ?? ''} ${item['type'] ?? ''} ${item['id']}`}
-        >
-          {(shown) => (
-            <Table label={title} columns={columns}>
-              {shown.map((item) => (
-                <tr key={String(item['id'])}>
-                  {cellsOf(item).map((cell, at) => (
-                    <td key={columns[at]}>{cell}</td>
-                  ))}
-                </tr>
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <ItemTable
+        label={title}
+        scope={`${title.toLowerCase()}-`}
+        items={list.items}
+        text={(item) => `${item['name'] ?? ''} ${item['type'] ?? ''} ${item['id']}`}
+      >
+        {cellsOf}
+      </ItemTable>
     </Card>
   );
 }

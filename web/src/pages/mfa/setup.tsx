@@ -2,17 +2,15 @@
 import { mfaGenerate } from '@holdfast/api/endpoints/identity-mfa';
 import { useState } from 'react';
 import type { ApiResponse } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { Card, PageHeader } from '../../components/page.tsx';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { useGo } from '../../leaving/use-go.ts';
 import { Generated } from './generated.tsx';
 
-const REQUEST = `identity/${mfaGenerate.path}`;
-
 export default function Setup() {
   const go = useGo();
-  const whyNot = useDenialReason([REQUEST]);
+  const whyNot = useDenial(`identity/${mfaGenerate.path}`, 'update');
   const [answer, setAnswer] = useState<ApiResponse>();
   return (
     <>
@@ -28,7 +26,7 @@ export default function Setup() {
             required={['method_id']}
             help={{ method_id: 'Your administrator has it.' }}
             submit="Generate secret"
-            why={whyNot(REQUEST, 'update')}
+            why={whyNot}
             onDone={setAnswer}
           />
         ) : (

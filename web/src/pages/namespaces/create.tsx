@@ -1,7 +1,7 @@
 import { sysNamespace } from '@holdfast/api/endpoints/sys-namespaces';
 import { call } from '../../api/call.ts';
 import { itemExists } from '../../api/item-exists.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
@@ -25,8 +25,7 @@ export default function CreateNamespace() {
   const name = typed.value.trim().replace(/\/$/, '');
   const wrong = whyNoName(name);
   const errors = checkPairs(pairs.value);
-  const request = `sys/namespaces/${name}`;
-  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
+  const whyNot = useDenial(wrong === undefined ? `sys/namespaces/${name}` : undefined, 'update');
   const create = async (): Promise<void> => {
     if (await itemExists(sysNamespace, { path: name }))
       throw new Error(`A namespace named "${name}" already exists.`);
@@ -44,7 +43,7 @@ export default function CreateNamespace() {
       <Card title={`New child of ${namespaceLabel(parent)}`}>
         <Form
           submit="Create namespace"
-          why={wrong ?? Object.values(errors)[0] ?? whyNot(request, 'update')}
+          why={wrong ?? Object.values(errors)[0] ?? whyNot}
           act={create}
           cancel={<ButtonLink to="/namespaces">Cancel</ButtonLink>}
         >

@@ -16,7 +16,6 @@ import { Card, ErrorNotice, Loading, Notice, PageHeader, Rows, Tag } from '../..
 import { PairRows } from '../../components/pair-rows.tsx';
 import { checkPairs, objectOfPairs, pairsOf, samePairs } from '../../components/pairs.ts';
 import { useDraft } from '../../leaving/use-draft.ts';
-import { useGo } from '../../leaving/use-go.ts';
 import { inNamespace, noteNamespaceChange, parseNamespace } from '../../session/namespace.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { CRUMBS, type ShownNamespace } from './shown.ts';
@@ -55,7 +54,6 @@ function Cards({
   readonly shown: ShownNamespace;
   readonly again: () => void;
 }) {
-  const go = useGo();
   const [key, setKey] = useState<string>();
   useShownOnce(key ?? '', key === undefined ? undefined : 'the unlock key');
   const own = `sys/namespaces/${name}`;
@@ -126,8 +124,8 @@ function Cards({
             act={async () => {
               warningsStore.set((await call(sysNamespace, 'delete', { path: name })).warnings);
               noteNamespaceChange();
-              go('/namespaces');
             }}
+            leavesTo="/namespaces"
           >
             All its secrets, policies and identities are deleted, and its tokens and leases are revoked. It
             can be recovered only from a backup.

@@ -3,18 +3,16 @@
 import { sysNamespaces } from '@holdfast/api/endpoints/sys-namespaces';
 import { Link } from 'wouter';
 import { creating } from '../../api/reach.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Filtered } from '../../components/filtered.tsx';
 import { ItemLink } from '../../components/item-link.tsx';
-import { Card, Empty, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, Empty, ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
 import { namespaceRoute } from '../../route-paths.ts';
 import { inNamespace, namespaceLabel, parseNamespace } from '../../session/namespace.ts';
 import { useNamespace } from '../../session/use-store.ts';
 import type { ShownNamespace } from './shown.ts';
-
-type Child = readonly [name: string, shown: ShownNamespace];
 
 export default function Namespaces() {
   const current = useNamespace();
@@ -22,7 +20,7 @@ export default function Namespaces() {
     readonly key_info?: Readonly<Record<string, ShownNamespace>>;
   }>(sysNamespaces, {}, { operation: 'list' });
   const children = Object.entries(data?.key_info ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
-  const failure = error instanceof ServerError && error.status === 404 ? undefined : error;
+  const failure = hasStatus(error, 404) ? undefined : error;
   return (
     <>
       <PageHeader
@@ -41,48 +39,33 @@ export default function Namespaces() {
         {!loading && failure === undefined && children.length === 0 && (
           <Empty title="There is no child namespace" />
         )}
-        {children.length > 0 && (
-          <Filtered
-            label="Namespaces"
-            items={children}
-            text={([name, shown]) => `${name} ${shown.id} ${metadataText(shown)}`}
-          >
-            {(shown) => <Rows page={shown} />}
-          </Filtered>
-        )}
-      </Card>
-    </>
-  );
-}
-
-function Rows({ page }: { readonly page: readonly Child[] }) {
-  return (
-    <Table label="Namespaces" columns={['Name', 'ID', 'Custom metadata', 'Contents']}>
-      {page.map(([name, shown]) => (
-        <tr key={name}>
-          <td>
-            <ItemLink reads={`sys/namespaces/${name}`} href={namespaceRoute(name)} className="wide-name">
-              {name}
-            </ItemLink>
-          </td>
-          <td>
-            <code>{shown.id}</code>
-          </td>
-          <td>
-            <span className="wide-name">{metadataText(shown) || <span className="muted">–</span>}</span>
-          </td>
-          <td>
-            {shown.locked ? (
+        <ItemTable
+          label="Namespaces"
+          items={children}
+          text={([name, shown]) => `${name} ${shown.id} ${metadataText(shown)}`}
+        >
+          {([name, shown]) => ({
+            key: name,
+            Name: (
+              <ItemLink reads={`sys/namespaces/${name}`} href={namespaceRoute(name)} className="wide-name">
+                {name}
+              </ItemLink>
+            ),
+            ID: <code>{shown.id}</code>,
+            'Custom metadata': (
+              <span className="wide-name">{metadataText(shown) || <span className="muted">–</span>}</span>
+            ),
+            Contents: shown.locked ? (
               <Tag tone="warning">Locked</Tag>
             ) : (
               <Link href={inNamespace('/', parseNamespace(shown.path))} aria-label={`Open ${name}`}>
                 Open
               </Link>
-            )}
-          </td>
-        </tr>
-      ))}
-    </Table>
+            ),
+          })}
+        </ItemTable>
+      </Card>
+    </>
   );
 }
 

@@ -1,6 +1,5 @@
-/** A new client, provider, scope, assignment or key. */
 import { itemExists } from '../../api/item-exists.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { warningsStore } from '../../cluster/watch.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
@@ -21,8 +20,7 @@ function New({ kind }: { readonly kind: Kind }) {
   const go = useGo();
   const typed = useDraft('name', '');
   const name = typed.value.trim();
-  const path = pathOf(kind, name);
-  const whyNot = useDenialReason(name === '' ? [] : [path]);
+  const whyNot = useDenial(name === '' ? undefined : pathOf(kind, name), 'create');
   return (
     <>
       <PageHeader title={`Create ${kind.one}`} crumbs={crumbsOf(kind)}>
@@ -33,7 +31,7 @@ function New({ kind }: { readonly kind: Kind }) {
           kind={kind}
           name={name}
           submit={`Create ${kind.one}`}
-          why={name === '' ? 'Enter a name.' : whyNot(path, 'create')}
+          why={name === '' ? 'Enter a name.' : whyNot}
           before={async () => {
             if (await itemExists(kind.item, { name }))
               throw new Error(`The ${kind.one} "${name}" already exists. Open it to edit it.`);

@@ -20,7 +20,6 @@ import {
 } from '../../components/page.tsx';
 import { formFields } from '../../forms/model.ts';
 import { SummaryCard } from '../../forms/summary-card.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { KINDS as MEMBERS } from '../identity/kinds.ts';
 import { MemberLinks } from '../identity/member-links.tsx';
@@ -37,7 +36,6 @@ export default function Item() {
 }
 
 function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
-  const go = useGo();
   const { answer, error, loading, again } = useRead(kind.item, { name });
   const data = answer?.data;
   const path = pathOf(kind, name);
@@ -85,10 +83,8 @@ function Shown({ kind, name }: { readonly kind: Kind; readonly name: string }) {
             name={name}
             text={kind.deletion}
             why={whyNot(path, 'delete')}
-            act={async () => {
-              await call(kind.item, 'delete', { name });
-              go(listRoute(kind));
-            }}
+            act={() => call(kind.item, 'delete', { name })}
+            leavesTo={listRoute(kind)}
           />
         </ActionsCard>
       )}

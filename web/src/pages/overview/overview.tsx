@@ -128,7 +128,7 @@ function ClusterCard() {
       <Rows
         rows={[
           { term: 'Name', value: seal.clusterName },
-          ...(version === '' ? [] : [{ term: 'Holdfast version', value: version }]),
+          version !== '' && { term: 'Holdfast version', value: version },
           { term: 'Vault API level', value: seal.version },
           { term: 'Storage', value: seal.storage },
           ...(seal.auto === undefined

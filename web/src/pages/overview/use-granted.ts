@@ -5,7 +5,7 @@ import { callPath, type Json } from '../../api/call.ts';
 import { encodePath } from '../../api/endpoint-request.ts';
 import { grantedNames, isPattern } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { list } from '../../cluster/json-fields.ts';
 import { collectionsOf } from '../secrets/collections.ts';
@@ -83,7 +83,7 @@ async function allNames(folder: string, signal: AbortSignal): Promise<readonly s
     const names = list(data['keys']).map(String);
     return names.length > NAMES_MAX ? undefined : names;
   } catch (error) {
-    return error instanceof ServerError && error.status === 404 ? [] : undefined;
+    return hasStatus(error, 404) ? [] : undefined;
   }
 }
 

@@ -17,7 +17,8 @@ import type { EnabledPerformance } from '../../cluster/performance.ts';
 import { Ago } from '../../components/ago.tsx';
 import { ButtonLink } from '../../components/button.tsx';
 import { ManualLink } from '../../components/manual-link.tsx';
-import { Card, Notice, Progress, type Row, Rows, Tag } from '../../components/page.tsx';
+import type { RowList } from '../../components/page.tsx';
+import { Card, Notice, Progress, Rows, Tag } from '../../components/page.tsx';
 import { countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { addSecondaryArea } from '../../replication-pages.ts';
@@ -168,7 +169,7 @@ function secondaryFigures(status: PerformanceSecondaryStatus): readonly Figure[]
   ];
 }
 
-function primaryRows({ primary_cluster_addr, last_promotion }: PerformancePrimaryStatus): readonly Row[] {
+function primaryRows({ primary_cluster_addr, last_promotion }: PerformancePrimaryStatus): RowList {
   return [
     {
       term: 'Primary cluster address',
@@ -183,7 +184,7 @@ function secondaryRows({
   secondary_id,
   primaries: [primary],
   newer_primary,
-}: PerformanceSecondaryStatus): readonly Row[] {
+}: PerformanceSecondaryStatus): RowList {
   return [
     { term: 'Secondary ID', value: secondary_id },
     {
@@ -195,19 +196,15 @@ function secondaryRows({
       term: 'Last heartbeat',
       value: <Ago time={primary?.last_heartbeat ?? null} never="None since startup" />,
     },
-    ...(newer_primary === null
-      ? []
-      : [
-          {
-            term: 'Newer primary',
-            value: <UiLink address={newer_primary.api_address ?? ''}>{newer_primary.cluster_name}</UiLink>,
-            help: newer_primary.reason,
-          },
-        ]),
+    newer_primary !== null && {
+      term: 'Newer primary',
+      value: <UiLink address={newer_primary.api_address ?? ''}>{newer_primary.cluster_name}</UiLink>,
+      help: newer_primary.reason,
+    },
   ];
 }
 
-function setRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatus): readonly Row[] {
+function setRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatus): RowList {
   return [
     {
       term: 'Replication set',
@@ -224,9 +221,7 @@ function setRows(status: PerformancePrimaryStatus | PerformanceSecondaryStatus):
       value: status.epoch === null ? 'unknown' : numberText(status.epoch),
       help: 'Increases with every promotion. The primary with the higher epoch wins.',
     },
-    ...(status.filter_purge
-      ? [{ term: 'Filtered data', value: FILTER_PURGE_TEXT[status.filter_purge] }]
-      : []),
+    status.filter_purge && { term: 'Filtered data', value: FILTER_PURGE_TEXT[status.filter_purge] },
     {
       term: 'Stranded writes',
       value:

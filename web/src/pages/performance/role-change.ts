@@ -2,13 +2,12 @@
 import type { Endpoint } from '@holdfast/api';
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import type { ApiResponse } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { awaitChange } from '../../cluster/watch.ts';
 
 /** Returns why the token may not write to `endpoint`, or undefined if it may. */
 export function useWhyNotWrite(endpoint: Endpoint): string | undefined {
-  const path = `sys/${endpoint.path}`;
-  return useDenialReason([path])(path, 'update');
+  return useDenial(`sys/${endpoint.path}`, 'update');
 }
 
 /** Shows `text` on every page until the performance mode is `mode`. */

@@ -1,6 +1,6 @@
 /** The secondaries of this performance primary: add, filter, revoke. */
 
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { Card } from '../../components/page.tsx';
 import { addSecondaryArea } from '../../replication-pages.ts';
@@ -10,10 +10,8 @@ import { FilterSummary } from './filter-summary.tsx';
 import { PrimaryLayout } from './layout.tsx';
 import { SecondariesTable } from './secondaries-table.tsx';
 
-const REVOKE = 'sys/replication/performance/primary/revoke-secondary';
-
 export default function Secondaries() {
-  const whyNot = useDenialReason([REVOKE]);
+  const whyNot = useDenial('sys/replication/performance/primary/revoke-secondary', 'update');
   return (
     <PrimaryLayout>
       {({ secondaries }) => (
@@ -31,26 +29,23 @@ export default function Secondaries() {
         >
           <SecondariesTable
             secondaries={secondaries}
-            columns={[
-              { title: 'Mount filter', cell: ({ node_id }) => <FilterSummary id={node_id} /> },
-              {
-                title: 'Actions',
-                cell: ({ node_id }) => (
-                  <div className="with-action">
-                    <ButtonLink
-                      to={filterRoute(node_id)}
-                      needs={{
-                        path: `sys/replication/performance/primary/paths-filter/${node_id}`,
-                        can: 'update',
-                      }}
-                    >
-                      Edit filter
-                    </ButtonLink>
-                    <RevokeButton type="performance" id={node_id} why={whyNot(REVOKE, 'update')} />
-                  </div>
-                ),
-              },
-            ]}
+            cells={({ node_id }) => ({
+              'Mount filter': <FilterSummary id={node_id} />,
+              Actions: (
+                <div className="with-action">
+                  <ButtonLink
+                    to={filterRoute(node_id)}
+                    needs={{
+                      path: `sys/replication/performance/primary/paths-filter/${node_id}`,
+                      can: 'update',
+                    }}
+                  >
+                    Edit filter
+                  </ButtonLink>
+                  <RevokeButton type="performance" id={node_id} why={whyNot} />
+                </div>
+              ),
+            })}
           />
         </Card>
       )}

@@ -6,8 +6,7 @@
 import type { Endpoint } from '@holdfast/api';
 import type { Json } from '../../api/call.ts';
 import type { ReadResult } from '../../api/use-read.ts';
-import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { useRouteParams } from '../../use-route-params.ts';
 import { layoutOf } from './operations.ts';
 
@@ -27,20 +26,11 @@ export function Changes({ reading, first, why, endpoint, values }: Props) {
   const without = String(data['policy_identifiers']).includes('{') ? ['policy_identifiers'] : [];
   const layout = layoutOf(endpoint, { first, without });
   return (
-    <SummaryCard
+    <EndpointCard
       {...{ endpoint, mount, data, why }}
       fields={[...layout.fields, ...without]}
       onSaved={reading.again}
-    >
-      {(editing, initial) => (
-        <EndpointForm
-          {...editing}
-          {...layout}
-          {...{ endpoint, values, initial }}
-          operation="patch"
-          options={{ mount }}
-        />
-      )}
-    </SummaryCard>
+      form={() => ({ ...layout, values, operation: 'patch' })}
+    />
   );
 }

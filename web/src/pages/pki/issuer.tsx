@@ -1,6 +1,6 @@
 /** One issuer of a PKI engine. */
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial, useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { confirmWord } from '../../components/confirm-word.ts';
@@ -21,8 +21,7 @@ export default function IssuerPage() {
   const values = { issuer_ref: name };
   const reading = useRead(pki(ISSUER), values, { mount });
   const details = useRead(pki(`${ISSUER}/details`), values, { mount }).answer?.data;
-  const path = `${mount}issuer/${name}`;
-  const whyNot = useDenialReason([path]);
+  const whyNot = useDenial(`${mount}issuer/${name}`, 'patch');
   const title = String(reading.answer?.data['issuer_name'] || details?.['common_name'] || name);
   return (
     <>
@@ -45,7 +44,7 @@ export default function IssuerPage() {
         values={values}
         reading={reading}
         first={['issuer_name', 'leaf_not_after_behavior']}
-        why={whyNot(path, 'patch')}
+        why={whyNot}
       />
       {reading.answer && <IssuerActions title={title} />}
     </>

@@ -1,58 +1,59 @@
 /** The keys of issuers, and ACME with the keys of its external accounts. */
 import { call } from '../../api/call.ts';
+import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { CommandBox } from '../../components/copy.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Filtered } from '../../components/filtered.tsx';
-import { Card, Empty, ErrorNotice, Table } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { NamePages } from '../../components/name-list.tsx';
+import { Card, Empty, ErrorNotice } from '../../components/page.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { pki } from './endpoints.ts';
-import { OperationLinks, useListed } from './parts.tsx';
+import { OperationLinks } from './parts.tsx';
 
 const KINDS = {
-  key: { title: 'Keys', list: 'keys', parameter: 'key_ref', column: 'key_name' },
-  eab: { title: 'Unused external account keys', list: 'eab', parameter: 'key_id', column: 'acme_directory' },
+  key: { title: 'Keys', path: 'keys', parameter: 'key_ref', column: 'key_name' },
+  eab: { title: 'Unused external account keys', path: 'eab', parameter: 'key_id', column: 'acme_directory' },
 };
 
 function KeyList({ kind }: { readonly kind: keyof typeof KINDS }) {
   const { mount } = useRouteParams();
-  const { title, list, parameter, column } = KINDS[kind];
-  const { rows, isEmpty, notice, again } = useListed(list);
+  const { title, path, parameter, column } = KINDS[kind];
+  const list = useNames(pki(path), {}, { mount });
+  const textOf = (id: string) => String(list.infos.get(id)?.[column] ?? '');
   const endpoint = pki(`${kind}/{${parameter}}`);
-  const remove = (id: string) => call(endpoint, 'delete', { [parameter]: id }, { mount }).then(again);
+  const remove = (id: string) => call(endpoint, 'delete', { [parameter]: id }, { mount }).then(list.again);
   return (
     <Card title={title} actions={<OperationLinks to={[kind]} />}>
-      {notice}
-      {isEmpty && <Empty title="There are no keys" />}
-      {rows.length > 0 && (
-        <Filtered label={title} items={rows} text={([id, info]) => `${id} ${info[column] ?? ''}`}>
-          {(shown) => (
-            <Table label={title} columns={['ID', fieldLabel(column), 'Action']}>
-              {shown.map(([id, info]) => (
-                <tr key={id}>
-                  <td>
-                    <code>{id}</code>
-                  </td>
-                  <td>{String(info[column] || '–')}</td>
-                  <td>
-                    <ActionButton
-                      label="Delete key"
-                      kind="secondary"
-                      danger
-                      title={`Delete ${id}?`}
-                      confirm="Delete"
-                      act={() => remove(id)}
-                    >
-                      <p>{endpoint.description} This cannot be undone.</p>
-                    </ActionButton>
-                  </td>
-                </tr>
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <NamePages
+        label={title}
+        list={list}
+        text={(id) => `${id} ${textOf(id)}`}
+        empty={<Empty title="There are no keys" />}
+      >
+        {(ids) => (
+          <ItemTable label={title} items={ids}>
+            {(id) => ({
+              key: id,
+              ID: <code>{id}</code>,
+              [fieldLabel(column)]: textOf(id) || '–',
+              Action: (
+                <ActionButton
+                  label="Delete key"
+                  kind="secondary"
+                  danger
+                  title={`Delete ${id}?`}
+                  confirm="Delete"
+                  act={() => remove(id)}
+                >
+                  <p>{endpoint.description} This cannot be undone.</p>
+                </ActionButton>
+              ),
+            })}
+          </ItemTable>
+        )}
+      </NamePages>
     </Card>
   );
 }

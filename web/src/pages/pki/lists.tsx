@@ -6,7 +6,7 @@ import { useAcl } from '../../api/use-acl.ts';
 import { useNames } from '../../api/use-names.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Filtered } from '../../components/filtered.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
 import { NamePages } from '../../components/name-list.tsx';
 import { Card, Empty, Table, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
@@ -15,7 +15,7 @@ import { useRouteParams } from '../../use-route-params.ts';
 import { CollectionList } from '../secrets/collection-list.tsx';
 import { pkiRolesOf } from '../secrets/collections.ts';
 import { pki } from './endpoints.ts';
-import { OperationLinks, useListed, ValidityTag } from './parts.tsx';
+import { OperationLinks, ValidityTag } from './parts.tsx';
 
 const ROWS_PER_PAGE = 100;
 
@@ -24,33 +24,38 @@ const CERTIFICATES_PER_BATCH = 1_000;
 
 export function Issuers() {
   const { mount } = useRouteParams();
-  const { rows, isEmpty, notice } = useListed('issuers');
+  const list = useNames(pki('issuers'), {}, { mount });
+  const infoOf = (id: string): Json => list.infos.get(id) ?? {};
   return (
     <Card title="Issuers" actions={<OperationLinks to={['root', 'intermediate', 'import']} />}>
-      {notice}
-      {isEmpty && (
-        <Empty
-          title="There are no issuers yet"
-          action={
-            <ButtonLink to={taskRoute('certificate', mount)} needs={{ path: `${mount}root/`, change: true }}>
-              Set up a CA and issue a certificate
-            </ButtonLink>
-          }
-        >
-          The guided task creates a root, a role and the first certificate in this mount.
-        </Empty>
-      )}
-      {rows.length > 0 && (
-        <Filtered label="Issuers" items={rows} text={([id, info]) => `${id} ${info['issuer_name'] ?? ''}`}>
-          {(shown) => (
-            <Table label="Issuers" columns={['Issuer', 'Signed by', 'Valid until', 'State']}>
-              {shown.map(([id, info]) => (
-                <IssuerRow key={id} id={id} info={info} />
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <NamePages
+        label="Issuers"
+        list={list}
+        text={(id) => `${id} ${infoOf(id)['issuer_name'] ?? ''}`}
+        empty={
+          <Empty
+            title="There are no issuers yet"
+            action={
+              <ButtonLink
+                to={taskRoute('certificate', mount)}
+                needs={{ path: `${mount}root/`, change: true }}
+              >
+                Set up a CA and issue a certificate
+              </ButtonLink>
+            }
+          >
+            The guided task creates a root, a role and the first certificate in this mount.
+          </Empty>
+        }
+      >
+        {(ids) => (
+          <Table label="Issuers" columns={['Issuer', 'Signed by', 'Valid until', 'State']}>
+            {ids.map((id) => (
+              <IssuerRow key={id} id={id} info={infoOf(id)} />
+            ))}
+          </Table>
+        )}
+      </NamePages>
     </Card>
   );
 }
@@ -109,33 +114,21 @@ export function Certificates() {
         empty={<Empty title="There are no certificates yet">Open a role to issue one.</Empty>}
       >
         {(serials) => (
-          <Table label="Certificates" columns={['Common name', 'Serial number', 'Valid until', 'State']}>
-            {serials.map((serial) => (
-              <CertificateRow key={serial} serial={serial} details={detailsOf(serial)} />
-            ))}
-          </Table>
+          <ItemTable label="Certificates" items={serials}>
+            {(serial) => ({
+              key: serial,
+              'Common name': (
+                <Link href={pkiRoute(mount, 'certificate', serial)}>
+                  {String(detailsOf(serial)['common_name'] || 'Without a name')}
+                </Link>
+              ),
+              'Serial number': <code>{serial}</code>,
+              'Valid until': utcText(String(detailsOf(serial)['not_after'])),
+              State: <ValidityTag details={detailsOf(serial)} />,
+            })}
+          </ItemTable>
         )}
       </NamePages>
     </Card>
-  );
-}
-
-function CertificateRow({ serial, details }: { readonly serial: string; readonly details: Json }) {
-  const { mount } = useRouteParams();
-  return (
-    <tr>
-      <td>
-        <Link href={pkiRoute(mount, 'certificate', serial)}>
-          {String(details['common_name'] || 'Without a name')}
-        </Link>
-      </td>
-      <td>
-        <code>{serial}</code>
-      </td>
-      <td>{utcText(String(details['not_after']))}</td>
-      <td>
-        <ValidityTag details={details} />
-      </td>
-    </tr>
   );
 }

@@ -1,17 +1,15 @@
 /** Parts that the pages of PKI share. */
 import type { Json } from '../../api/call.ts';
 import { type Area, creating, listing } from '../../api/reach.ts';
-import { ServerError } from '../../api/server-error.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useRead } from '../../api/use-read.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { CopyButton, downloadText } from '../../components/copy.tsx';
-import { type Crumb, ErrorNotice, Loading, Rows, Tag } from '../../components/page.tsx';
+import { type Crumb, Rows, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { areasOf, pkiRolesOf, pkiUses } from '../secrets/collections.ts';
-import { pki } from './endpoints.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 import { PKI_OPERATIONS } from './operations.ts';
 
 /** Returns the access that a tab of the engine requires. */
@@ -32,10 +30,7 @@ export function tabAreas(mount: string, tab: string, acl: Json): readonly Area[]
 }
 
 export function crumbsOf(mount: string, tab: string): readonly Crumb[] {
-  return [
-    { to: '/secrets', label: 'Secrets' },
-    { to: pkiRoute(mount, tab), label: mount },
-  ];
+  return mountCrumbs(mount, pkiRoute(mount, tab));
 }
 
 /**
@@ -69,26 +64,6 @@ export function OperationLinks({ to }: { readonly to: readonly (keyof typeof PKI
   );
 }
 
-/**
- * Lists `path` in the page's mount, and returns the `key_info` entries as `rows`. `notice` is the placeholder or error to show
- * while the list loads or if that fails.
- */
-export function useListed(path: string) {
-  const { mount } = useRouteParams();
-  const { answer, error, loading, again } = useRead(pki(path), {}, { mount, operation: 'list' });
-  const isEmpty = error instanceof ServerError && error.status === 404;
-  return {
-    rows: isEmpty ? [] : Object.entries<Json>(Object(answer?.data['key_info'])),
-    isEmpty,
-    again,
-    notice: loading ? (
-      <Loading what="Loading the list" />
-    ) : (
-      !isEmpty && <ErrorNotice error={error} title="The list cannot be read" />
-    ),
-  };
-}
-
 /** A certificate is marked as expiring soon in this last fraction of its lifetime. */
 const LATE_SHARE = 0.1;
 
@@ -115,9 +90,10 @@ export function Details({ details }: { readonly details: Json }) {
         { term: 'Key', value: `${details['key_type']} ${details['key_bits'] || ''}` },
         { term: 'Valid from', value: timeText('not_before') },
         { term: 'Valid until', value: timeText('not_after') },
-        ...(details['revocation_time']
-          ? [{ term: 'Revoked at', value: timeText('revocation_time_rfc3339') }]
-          : []),
+        Boolean(details['revocation_time']) && {
+          term: 'Revoked at',
+          value: timeText('revocation_time_rfc3339'),
+        },
       ]}
     />
   );

@@ -7,7 +7,6 @@ import { useRead } from '../../api/use-read.ts';
 import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Empty, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 import { pkiRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { Changes } from './changes.tsx';
@@ -17,15 +16,10 @@ import { crumbsOf, OperationLinks } from './parts.tsx';
 
 export default function RolePage() {
   const { mount, name } = useRouteParams();
-  const go = useGo();
   const endpoint = pki('roles/{name}');
   const reading = useRead(endpoint, { name }, { mount });
   const path = `${mount}roles/${name}`;
   const whyNot = useDenialReason([path]);
-  const remove = async () => {
-    await call(endpoint, 'delete', { name }, { mount });
-    go(pkiRoute(mount, 'roles'));
-  };
   return (
     <>
       <PageHeader
@@ -55,7 +49,8 @@ export default function RolePage() {
             name={name}
             text="Its certificates stay valid."
             why={whyNot(path, 'delete')}
-            act={remove}
+            act={() => call(endpoint, 'delete', { name }, { mount })}
+            leavesTo={pkiRoute(mount, 'roles')}
           >
             No more certificates can be issued with <strong>{name}</strong>.
           </DeleteAction>

@@ -3,7 +3,8 @@ import { declare } from '@holdfast/api';
 import { useRead } from '../../api/use-read.ts';
 import { object, text } from '../../cluster/json-fields.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, ErrorNotice, Loading, Table } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, ErrorNotice, Loading } from '../../components/page.tsx';
 
 const HELP = declare({
   backend: 'plugin',
@@ -24,23 +25,16 @@ export function PluginHelp({ mount }: { readonly mount: string }) {
       <ErrorNotice error={error} title="The plugin is unavailable" />
       {loading && <Loading what="Asking the plugin" />}
       {answer !== undefined && paths.length === 0 && <p>The plugin does not describe its paths.</p>}
-      {paths.length > 0 && (
-        <Table label="Paths of the plugin" columns={['Path', 'Methods', 'Description']}>
-          {paths.map(([path, item]) => (
-            <tr key={path}>
-              <td>
-                <code>{mount + path.slice(1)}</code>
-              </td>
-              <td>
-                {METHODS.filter((method) => object(item)?.[method])
-                  .join(', ')
-                  .toUpperCase()}
-              </td>
-              <td>{text(object(item)?.['description'])}</td>
-            </tr>
-          ))}
-        </Table>
-      )}
+      <ItemTable label="Paths of the plugin" items={paths}>
+        {([path, item]) => ({
+          key: path,
+          Path: <code>{mount + path.slice(1)}</code>,
+          Methods: METHODS.filter((method) => object(item)?.[method])
+            .join(', ')
+            .toUpperCase(),
+          Description: text(object(item)?.['description']),
+        })}
+      </ItemTable>
     </Card>
   );
 }

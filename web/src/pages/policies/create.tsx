@@ -1,7 +1,6 @@
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
-import { call } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { itemExists } from '../../api/item-exists.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { PageHeader } from '../../components/page.tsx';
@@ -26,8 +25,7 @@ export default function CreatePolicy() {
   const typed = useDraft('name', '');
   const name = typed.value.trim().toLowerCase();
   const wrong = name === '' ? 'Enter a name.' : checkPath(name);
-  const request = `sys/policies/acl/${name}`;
-  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
+  const whyNot = useDenial(wrong === undefined ? `sys/policies/acl/${name}` : undefined, 'update');
   return (
     <>
       <PageHeader title="Create policy" crumbs={[{ to: '/policies', label: 'Policies' }]} />
@@ -36,9 +34,9 @@ export default function CreatePolicy() {
         name={name}
         initial={EXAMPLE}
         submit="Create policy"
-        why={wrong ?? whyNot(request, 'update')}
+        why={wrong ?? whyNot}
         before={async () => {
-          if (await policyExists(name))
+          if (await itemExists(sysPoliciesAclName, { name }))
             throw new Error(`A policy named "${name}" already exists. Open it to edit it.`);
         }}
         onDone={() => go(policyRoute(name))}
@@ -54,15 +52,4 @@ export default function CreatePolicy() {
       </PolicyForm>
     </>
   );
-}
-
-/** A write would replace a policy that is there already. */
-async function policyExists(name: string): Promise<boolean> {
-  try {
-    await call(sysPoliciesAclName, 'read', { name });
-    return true;
-  } catch (error) {
-    if (error instanceof ServerError && (error.status === 404 || error.status === 403)) return false;
-    throw error;
-  }
 }

@@ -2,7 +2,7 @@
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { useState } from 'react';
 import { Redirect } from 'wouter';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
@@ -15,8 +15,7 @@ export default function EditPolicy() {
   const { path: name } = useRouteParams();
   const { answer, error, loading, again } = useRead(sysPoliciesAclName, { name });
   const [saved, setSaved] = useState(false);
-  const request = `sys/policies/acl/${name}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`sys/policies/acl/${name}`, 'update');
   const stored = useLatestWhenSaved(answer)?.data;
   const text = stored?.['policy'];
   if (name === 'root') return <Redirect to={policyRoute(name)} replace />;
@@ -42,7 +41,7 @@ export default function EditPolicy() {
           initial={String(text ?? '')}
           stored={stored}
           submit="Save"
-          why={whyNot(request, 'update')}
+          why={whyNot}
           onDone={() => {
             setSaved(true);
             again();

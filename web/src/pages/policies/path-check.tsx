@@ -4,7 +4,7 @@ import './policies.css';
 import { type PolicyCheck, sysPoliciesCheck } from '@holdfast/api/endpoints/sys-policies';
 import { type FormEvent, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { dataOf } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
@@ -14,8 +14,6 @@ import { ruleLine } from './error-line.ts';
 
 type Checked = { readonly policy: string; readonly path: string; readonly found: PolicyCheck };
 
-const REQUEST = 'sys/policies/check';
-
 /** More templated rules are counted, not named. */
 const NAMED_MAX = 3;
 
@@ -23,7 +21,7 @@ export function PathCheck({ policy, semantics }: { readonly policy: string; read
   const [typed, setTyped] = useState('');
   const [checked, setChecked] = useState<Checked>();
   const { busy, failure, send } = useSending();
-  const whyNot = useDenialReason([REQUEST])(REQUEST, 'update');
+  const whyNot = useDenial('sys/policies/check', 'update');
   const why = whyNot ?? (typed.trim() === '' ? 'Enter a path.' : undefined);
   const check = (path: string): void => {
     setTyped(path);

@@ -1,11 +1,12 @@
 /** The form that writes a policy. A server error is shown at the line that it refers to. */
 import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
-import { type ReactNode, useState } from 'react';
+import { useState } from 'react';
 import { call } from '../../api/call.ts';
 import { ServerError } from '../../api/server-error.ts';
 import { Form } from '../../components/form.tsx';
 import { Card } from '../../components/page.tsx';
+import type { CheckedFormProps } from '../../forms/checked-form.tsx';
 import { useDraft } from '../../leaving/use-draft.ts';
 import { CodeEditor } from './editor.tsx';
 import { policyErrorLine } from './error-line.ts';
@@ -18,25 +19,17 @@ export function PolicyForm({
   name,
   initial,
   stored = {},
-  submit,
-  why,
   before,
   onDone,
-  cancel,
   children,
-}: {
+  ...form
+}: Pick<CheckedFormProps, 'submit' | 'why' | 'before' | 'cancel' | 'children'> & {
   readonly title: string;
   readonly name: string;
   readonly initial: string;
   /** The policy as it was read. */
   readonly stored?: Readonly<Record<string, unknown>> | undefined;
-  readonly submit: string;
-  readonly why: string | undefined;
-  /** Throws when it must not be sent. */
-  readonly before?: () => Promise<void>;
   readonly onDone: () => void;
-  readonly cancel: ReactNode;
-  readonly children?: ReactNode;
 }) {
   const policy = useDraft('policy', initial);
   const [wrong, setWrong] = useState<PolicyError | undefined>();
@@ -56,7 +49,7 @@ export function PolicyForm({
   return (
     <div className="policy-bench">
       <Card title={title}>
-        <Form submit={submit} why={why} act={save} failed="It was not saved" cancel={cancel}>
+        <Form {...form} act={save} failed="It was not saved">
           {children}
           <CodeEditor
             label="Policy"

@@ -4,13 +4,12 @@ import './policies.css';
 import { sysPoliciesAclName } from '@holdfast/api/endpoints/sys-policies';
 import { Pencil } from 'lucide-react';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CopyButton } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, PageHeader } from '../../components/page.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 import { policyRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { CodeText } from './editor.tsx';
@@ -18,10 +17,9 @@ import { PathCheck } from './path-check.tsx';
 
 export default function Policy() {
   const { path: name } = useRouteParams();
-  const go = useGo();
   const { answer, error, loading } = useRead(sysPoliciesAclName, { name });
   const request = `sys/policies/acl/${name}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(request, 'delete');
   const text = String(answer?.data['policy'] ?? '');
   return (
     <>
@@ -68,11 +66,9 @@ export default function Policy() {
               what="policy"
               name={name}
               text="Tokens with this policy lose its permissions."
-              why={name === 'default' ? 'cannot delete default policy' : whyNot(request, 'delete')}
-              act={async () => {
-                await call(sysPoliciesAclName, 'delete', { name });
-                go('/policies');
-              }}
+              why={name === 'default' ? 'cannot delete default policy' : whyNot}
+              act={() => call(sysPoliciesAclName, 'delete', { name })}
+              leavesTo="/policies"
             >
               Every token with <strong>{name}</strong> is affected immediately.
             </DeleteAction>

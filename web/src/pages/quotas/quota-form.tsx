@@ -1,6 +1,6 @@
 /** The form that creates or changes a quota. */
 import type { Json } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { CheckedForm, type CheckedFormProps } from '../../forms/checked-form.tsx';
 import { useEndpointForm } from '../../forms/use-endpoint-form.ts';
@@ -15,8 +15,7 @@ type Props = Pick<CheckedFormProps, 'submit' | 'before' | 'onDone' | 'cancel' | 
 export const LABELS = { max_leases: 'Maximum leases', inheritable: 'Include child namespaces' };
 
 export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
-  const request = `sys/quotas/${kind.type}/${name}`;
-  const whyNot = useDenialReason(name === '' ? [] : [request]);
+  const whyNot = useDenial(name === '' ? undefined : `sys/quotas/${kind.type}/${name}`, 'update');
   const required = kind.fields.slice(0, 1);
   const form = useEndpointForm({
     endpoint: kind.item,
@@ -42,7 +41,7 @@ export function QuotaForm({ kind, name, stored = {}, ...rest }: Props) {
       required={required}
       labels={LABELS}
       help={{ inheritable: 'For a path that names a namespace. An empty path includes them by default.' }}
-      why={name === '' ? 'Enter a name.' : whyNot(request, 'update')}
+      why={name === '' ? 'Enter a name.' : whyNot}
     />
   );
 }

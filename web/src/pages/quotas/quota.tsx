@@ -7,13 +7,11 @@ import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { Card, ErrorNotice, Loading, PageHeader, Rows } from '../../components/page.tsx';
 import { SummaryCard } from '../../forms/summary-card.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { quotaKind, quotasRoute } from './kinds.ts';
 import { LABELS, QuotaForm } from './quota-form.tsx';
 
 export default function Quota() {
-  const go = useGo();
   const { tab, name } = useRouteParams();
   const kind = quotaKind(tab);
   const request = `sys/quotas/${kind.type}/${name}`;
@@ -50,10 +48,8 @@ export default function Quota() {
               name={name}
               text="The next less specific quota applies instead."
               why={whyNot(request, 'delete')}
-              act={async () => {
-                await call(kind.item, 'delete', { name });
-                go(quotasRoute(kind));
-              }}
+              act={() => call(kind.item, 'delete', { name })}
+              leavesTo={quotasRoute(kind)}
             >
               The {kind.one} <strong>{name}</strong> stops applying at once.
             </DeleteAction>

@@ -9,12 +9,12 @@ import { call } from '../../api/call.ts';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 import { confirmWord } from '../../components/confirm-word.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { type Quorum, quorumOf, toleranceWithout } from './quorum.ts';
 
 /** The polling interval. It is long, because each read writes an audit entry. */
 const REFRESH_MS = 5000;
-const COLUMNS = ['Node', 'Address', 'Role', 'Health', 'Last contact', 'Last index', 'Version', 'Action'];
 
 export function RaftNodes({
   drToken,
@@ -47,31 +47,28 @@ export function RaftNodes({
         <p className="help">{toleranceText(data)}</p>
       </Card>
       <UpgradeNotice upgrade={data.upgrade_info} />
-      <Table label="Raft nodes" columns={COLUMNS}>
-        {Object.values(data.servers).map((server) => (
-          <tr key={server.id}>
-            <td>
-              <strong>{server.id}</strong>
-            </td>
-            <td>
-              <code>{server.address}</code>
-            </td>
-            <td>{ROLES[server.status]}</td>
-            <td>
+      <ItemTable label="Raft nodes" items={Object.values(data.servers)}>
+        {(server) => ({
+          key: server.id,
+          Node: <strong>{server.id}</strong>,
+          Address: <code>{server.address}</code>,
+          Role: ROLES[server.status],
+          Health: (
+            <>
               <Tag tone={server.healthy ? 'success' : 'danger'}>
                 {server.healthy ? 'healthy' : 'unhealthy'}
               </Tag>
               <StoreState store={server.store} />
-            </td>
-            <td>{server.last_contact}</td>
-            <td>{server.last_index || <span className="muted">unknown</span>}</td>
-            <td>{server.upgrade_version ?? `API level ${server.version}`}</td>
-            <td>
-              <RemoveButton state={data} server={server} why={whyNotRemove} act={() => remove(server.id)} />
-            </td>
-          </tr>
-        ))}
-      </Table>
+            </>
+          ),
+          'Last contact': server.last_contact,
+          'Last index': server.last_index || <span className="muted">unknown</span>,
+          Version: server.upgrade_version ?? `API level ${server.version}`,
+          Action: (
+            <RemoveButton state={data} server={server} why={whyNotRemove} act={() => remove(server.id)} />
+          ),
+        })}
+      </ItemTable>
     </>
   );
 }

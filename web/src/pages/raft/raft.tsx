@@ -1,7 +1,7 @@
 /** The Raft storage page for a logged-in user: the nodes, step-down and snapshots. */
 import { sysLeader } from '@holdfast/api/endpoints/sys-status';
 import { shellWord } from '@holdfast/api/shell-word';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { text } from '../../cluster/json-fields.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
@@ -11,10 +11,8 @@ import { RaftNodes } from './nodes.tsx';
 import { Snapshot } from './snapshot.tsx';
 import { StepDown } from './step-down.tsx';
 
-const REMOVE_PEER = 'sys/storage/raft/remove-peer';
-
 export default function Raft() {
-  const whyNot = useDenialReason([REMOVE_PEER]);
+  const whyNot = useDenial('sys/storage/raft/remove-peer', 'update');
   const isRaft = useCluster().seal?.storage === 'raft';
   return (
     <>
@@ -23,7 +21,7 @@ export default function Raft() {
       </PageHeader>
       {isRaft ? (
         <>
-          <RaftNodes whyNotRemove={whyNot(REMOVE_PEER, 'update')} />
+          <RaftNodes whyNotRemove={whyNot} />
           <AddNode />
         </>
       ) : (

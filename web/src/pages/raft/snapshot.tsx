@@ -3,7 +3,7 @@ import { sysStorageRaftSnapshot } from '@holdfast/api/endpoints/sys-storage-raft
 import { Download } from 'lucide-react';
 import { useState } from 'react';
 import { readFile } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useThisCluster } from '../../cluster/use-cluster.ts';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { downloadFile } from '../../components/copy.tsx';
@@ -11,10 +11,8 @@ import { Card, ErrorNotice, Notice } from '../../components/page.tsx';
 import { bytesText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 
-const SNAPSHOT = 'sys/storage/raft/snapshot';
-
 export function Snapshot() {
-  const whyNot = useDenialReason([SNAPSHOT]);
+  const whyNot = useDenial('sys/storage/raft/snapshot', 'read');
   const { word } = useThisCluster();
   const { busy, failure, send } = useSending();
   const [saved, setSaved] = useState<string>();
@@ -35,7 +33,7 @@ export function Snapshot() {
       <ErrorNotice error={failure} title="The snapshot was not downloaded" />
       {saved !== undefined && <Notice tone="success" live title={saved} />}
       <div className="form-actions">
-        <Button busy={busy} why={whyNot(SNAPSHOT, 'read')} onClick={() => void send(download)}>
+        <Button busy={busy} why={whyNot} onClick={() => void send(download)}>
           <Download /> Download a snapshot
         </Button>
         <ButtonLink to="/storage/raft/restore" needs={{ path: 'sys/storage/raft/', change: true }}>

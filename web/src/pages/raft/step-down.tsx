@@ -2,19 +2,17 @@
 import { sysStepDown } from '@holdfast/api/endpoints/sys-seal';
 import { useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ActionButton } from '../../components/dialog.tsx';
 
-const STEP_DOWN = 'sys/step-down';
-
 export function StepDown() {
-  const whyNot = useDenialReason([STEP_DOWN]);
+  const whyNot = useDenial('sys/step-down', 'update', 'sudo');
   const [isAccepted, setAccepted] = useState(false);
   return (
     <span className="copy">
       <ActionButton
         label="Step down"
-        why={whyNot(STEP_DOWN, 'update', 'sudo')}
+        why={whyNot}
         title="Make the active node step down?"
         confirm="Step down"
         act={async () => {

@@ -5,8 +5,8 @@
 import '../../components/daily.css';
 import type { Deletion, LeftOut, Recovery } from '@holdfast/api/recovery';
 import { firstOfSeries, leftOut, leftOutCount } from '@holdfast/api/recovery-outcome';
-import { Filtered } from '../../components/filtered.tsx';
-import { Notice, Table, Tag, type Tone } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Notice, Tag, type Tone } from '../../components/page.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 
 const CAUSES: Readonly<Record<LeftOut['cause'], { readonly text: string; readonly tone: Tone }>> = {
@@ -29,21 +29,14 @@ export function Regains({ run }: { readonly run: Recovery }) {
       <Notice tone="warning" title={regainsText(run)}>
         <p>If access was removed on purpose, remove it again after the recovery.</p>
       </Notice>
-      <Filtered label="Regains access" scope="regains-" items={regains} text={({ path }) => path}>
-        {(shown) => (
-          <Table label="Regains access" columns={['Regains access', 'Kind', 'Reason']}>
-            {shown.map(({ path, kind, reason }) => (
-              <tr key={`${kind} ${path} ${reason}`}>
-                <td>
-                  <strong className="wide-name">{path}</strong>
-                </td>
-                <td>{kind}</td>
-                <td>{reason}</td>
-              </tr>
-            ))}
-          </Table>
-        )}
-      </Filtered>
+      <ItemTable label="Regains access" scope="regains-" items={regains} text={({ path }) => path}>
+        {({ path, kind, reason }) => ({
+          key: `${kind} ${path} ${reason}`,
+          'Regains access': <strong className="wide-name">{path}</strong>,
+          Kind: kind,
+          Reason: reason,
+        })}
+      </ItemTable>
       <Unlisted count={regains_count - regains.length} />
     </>
   );
@@ -54,29 +47,24 @@ export function LeftOutItems({ run }: { readonly run: Recovery }) {
   if (leftOutCount(run) === 0) return null;
   return (
     <>
-      <Filtered
+      <ItemTable
         label="Left out"
         scope="left-out-"
         items={items}
         text={({ path, cause }) => `${path} ${CAUSES[cause].text}`}
       >
-        {(shown) => (
-          <Table label="Left out" columns={['Left out', 'Kind', 'Cause']}>
-            {shown.map(({ path, kind, cause, reason }) => (
-              <tr key={`${kind} ${path} ${reason}`}>
-                <td>
-                  <strong className="wide-name">{path}</strong>
-                </td>
-                <td>{kind}</td>
-                <td>
-                  <Tag tone={CAUSES[cause].tone}>{CAUSES[cause].text}</Tag>
-                  {reason && <span className="help block">{reason}</span>}
-                </td>
-              </tr>
-            ))}
-          </Table>
-        )}
-      </Filtered>
+        {({ path, kind, cause, reason }) => ({
+          key: `${kind} ${path} ${reason}`,
+          'Left out': <strong className="wide-name">{path}</strong>,
+          Kind: kind,
+          Cause: (
+            <>
+              <Tag tone={CAUSES[cause].tone}>{CAUSES[cause].text}</Tag>
+              {reason && <span className="help block">{reason}</span>}
+            </>
+          ),
+        })}
+      </ItemTable>
       <Unlisted count={leftOutCount(run) - items.length} />
     </>
   );

@@ -13,9 +13,9 @@ import { dataOf } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { CheckboxField, TextField } from '../../components/field.tsx';
-import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
-import { Empty, ErrorNotice, Loading, Progress, Table, Tag, type Tone } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Empty, ErrorNotice, Loading, Progress, Tag, type Tone } from '../../components/page.tsx';
 import { countedText } from '../../components/time.ts';
 import { ValueTable } from '../secrets/value-table.tsx';
 
@@ -55,53 +55,38 @@ export function Changes({
           The list has only paths that your token may read or recover.
         </Empty>
       )}
-      {changes.length > 0 && (
-        <Filtered
-          label="Changes"
-          items={changes.map((one) => ({ ...one, deleted: deletedText(one) }))}
-          text={({ path, kind, change, deleted }) =>
-            `${path} ${kind} ${CHANGE_LABELS[change].text} ${deleted}`
-          }
-        >
-          {(shown) => (
-            <Table label="Changes" columns={['Path', 'Kind', 'Since then', 'Deleted', 'Actions']}>
-              {shown.map(({ path, kind, change, recoverable, deleted }) => (
-                <tr key={`${change} ${path}`}>
-                  <td>
-                    <strong className="wide-name">{path}</strong>
-                  </td>
-                  <td>{kind}</td>
-                  <td>
-                    <Tag tone={CHANGE_LABELS[change].tone}>{CHANGE_LABELS[change].text}</Tag>
-                  </td>
-                  <td>{deleted}</td>
-                  <td>
-                    {recoverable ? (
-                      <span className="row-actions">
-                        <Button aria-label={`Select ${path}`} onClick={() => onChoose(path)}>
-                          Select
-                        </Button>
-                        {!path.endsWith('/') && (
-                          <Button
-                            kind="quiet"
-                            aria-label={`View ${path}`}
-                            aria-haspopup="dialog"
-                            onClick={() => setViewed(path)}
-                          >
-                            View
-                          </Button>
-                        )}
-                      </span>
-                    ) : (
-                      <span className="muted">Not recoverable</span>
-                    )}
-                  </td>
-                </tr>
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <ItemTable
+        label="Changes"
+        items={changes.map((one) => ({ ...one, deleted: deletedText(one) }))}
+        text={({ path, kind, change, deleted }) => `${path} ${kind} ${CHANGE_LABELS[change].text} ${deleted}`}
+      >
+        {({ path, kind, change, recoverable, deleted }) => ({
+          key: `${change} ${path}`,
+          Path: <strong className="wide-name">{path}</strong>,
+          Kind: kind,
+          'Since then': <Tag tone={CHANGE_LABELS[change].tone}>{CHANGE_LABELS[change].text}</Tag>,
+          Deleted: deleted,
+          Actions: recoverable ? (
+            <span className="row-actions">
+              <Button aria-label={`Select ${path}`} onClick={() => onChoose(path)}>
+                Select
+              </Button>
+              {!path.endsWith('/') && (
+                <Button
+                  kind="quiet"
+                  aria-label={`View ${path}`}
+                  aria-haspopup="dialog"
+                  onClick={() => setViewed(path)}
+                >
+                  View
+                </Button>
+              )}
+            </span>
+          ) : (
+            <span className="muted">Not recoverable</span>
+          ),
+        })}
+      </ItemTable>
       <details open={prefix !== '' || withCreated || state === 'full'}>
         <summary>List options</summary>
         <Form submit="Compare" secondary act={async () => set('prefix', typed.trim())}>

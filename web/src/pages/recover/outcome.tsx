@@ -5,8 +5,8 @@ import type { Recovery, RecoveryItem } from '@holdfast/api/recovery';
 import { leftOutText, skippedCount } from '@holdfast/api/recovery-outcome';
 import { call } from '../../api/call.ts';
 import { Button } from '../../components/button.tsx';
-import { Filtered } from '../../components/filtered.tsx';
-import { ErrorNotice, Notice, Progress, Table, Tag, type Tone } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { ErrorNotice, Notice, Progress, Tag, type Tone } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { LeftOutItems, Regains, Unlisted } from './caveats.tsx';
@@ -39,34 +39,31 @@ export function Outcome({ run }: { readonly run: Recovery }) {
         <ErrorNotice error={run.error} title={`The ${run.dry_run ? 'dry run' : 'recovery'} failed`} />
       )}
       <Regains run={run} />
-      {run.items.length > 0 && (
-        <Filtered
-          label="Items"
-          scope="items-"
-          items={run.items}
-          text={({ path, result }) => `${path} ${RESULT_LABELS[result].done}`}
-        >
-          {(shown) => (
-            <Table label="Items" columns={['Path', 'Kind', 'Result']}>
-              {shown.map(({ path, to, kind, result, reason }) => (
-                <tr key={`${kind} ${path}`}>
-                  <td>
-                    <strong className="wide-name">{to || path}</strong>
-                    {to && to !== path && <span className="help block">from {path}</span>}
-                  </td>
-                  <td>{kind}</td>
-                  <td>
-                    <Tag tone={RESULT_LABELS[result].tone}>
-                      {RESULT_LABELS[result][run.dry_run ? 'planned' : 'done']}
-                    </Tag>
-                    {reason && <span className="help block">{reason}</span>}
-                  </td>
-                </tr>
-              ))}
-            </Table>
-          )}
-        </Filtered>
-      )}
+      <ItemTable
+        label="Items"
+        scope="items-"
+        items={run.items}
+        text={({ path, result }) => `${path} ${RESULT_LABELS[result].done}`}
+      >
+        {({ path, to, kind, result, reason }) => ({
+          key: `${kind} ${path}`,
+          Path: (
+            <>
+              <strong className="wide-name">{to || path}</strong>
+              {to && to !== path && <span className="help block">from {path}</span>}
+            </>
+          ),
+          Kind: kind,
+          Result: (
+            <>
+              <Tag tone={RESULT_LABELS[result].tone}>
+                {RESULT_LABELS[result][run.dry_run ? 'planned' : 'done']}
+              </Tag>
+              {reason && <span className="help block">{reason}</span>}
+            </>
+          ),
+        })}
+      </ItemTable>
       <Unlisted count={unlisted} />
       <LeftOutItems run={run} />
       {run.notes.length > 0 && (

@@ -21,9 +21,9 @@ import { call } from '../../api/call.ts';
 import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import { Button } from '../../components/button.tsx';
 import { SelectField, TextField } from '../../components/field.tsx';
-import { Filtered } from '../../components/filtered.tsx';
 import { Form } from '../../components/form.tsx';
-import { ErrorNotice, Notice, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { ErrorNotice, Notice, Tag } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { useSending } from '../../components/use-sending.ts';
 import { inNamespace } from '../../session/namespace.ts';
@@ -128,30 +128,27 @@ function RecentDeletions({ load }: { readonly load: (point: LoadPoint, path: str
     <div className="more stack">
       <h3>Recently deleted mounts and namespaces</h3>
       <ErrorNotice error={failure} title="The backup cannot be loaded" />
-      <Filtered label="Deletions" items={deleted} text={({ path }) => path}>
-        {(shown) => (
-          <Table label="Deletions" columns={['Path', 'Type', 'Deleted', 'Actions']}>
-            {shown.map((one) => (
-              <tr key={one.id}>
-                <td>
-                  <strong className="wide-name">{one.path}</strong> {one.in_use && <Tag>Path in use</Tag>}
-                </td>
-                <td>{one.type}</td>
-                <td>{utcText(one.time)}</td>
-                <td>
-                  <Button
-                    busy={busy}
-                    aria-label={`Load the time before ${one.path} was deleted`}
-                    onClick={() => void send(() => load(pointBefore(one), one.path))}
-                  >
-                    Load the time before
-                  </Button>
-                </td>
-              </tr>
-            ))}
-          </Table>
-        )}
-      </Filtered>
+      <ItemTable label="Deletions" items={deleted} text={({ path }) => path}>
+        {(one) => ({
+          key: one.id,
+          Path: (
+            <>
+              <strong className="wide-name">{one.path}</strong> {one.in_use && <Tag>Path in use</Tag>}
+            </>
+          ),
+          Type: one.type,
+          Deleted: utcText(one.time),
+          Actions: (
+            <Button
+              busy={busy}
+              aria-label={`Load the time before ${one.path} was deleted`}
+              onClick={() => void send(() => load(pointBefore(one), one.path))}
+            >
+              Load the time before
+            </Button>
+          ),
+        })}
+      </ItemTable>
     </div>
   );
 }
@@ -172,25 +169,22 @@ function LoadedSnapshots({
     <div className="more stack">
       <h3>Loaded snapshots</h3>
       <ErrorNotice error={failure} />
-      <Table label="Loaded snapshots" columns={['Data as of', 'Source', 'Status', 'Actions']}>
-        {loaded.map(({ snapshot_id, time, auto_config_name, url, status }) => (
-          <tr key={snapshot_id}>
-            <td>{utcText(time) || 'Unknown'}</td>
-            <td>{auto_config_name || url || 'Snapshot file'}</td>
-            <td>
-              <Tag tone={status === 'error' ? 'danger' : 'neutral'}>{status}</Tag>
-            </td>
-            <td>
-              <span className="row-actions">
-                <Button onClick={() => onUse(snapshot_id)}>Open</Button>
-                <Button busy={busy} onClick={() => void unload(snapshot_id)}>
-                  Unload
-                </Button>
-              </span>
-            </td>
-          </tr>
-        ))}
-      </Table>
+      <ItemTable label="Loaded snapshots" items={loaded}>
+        {({ snapshot_id, time, auto_config_name, url, status }) => ({
+          key: snapshot_id,
+          'Data as of': utcText(time) || 'Unknown',
+          Source: auto_config_name || url || 'Snapshot file',
+          Status: <Tag tone={status === 'error' ? 'danger' : 'neutral'}>{status}</Tag>,
+          Actions: (
+            <span className="row-actions">
+              <Button onClick={() => onUse(snapshot_id)}>Open</Button>
+              <Button busy={busy} onClick={() => void unload(snapshot_id)}>
+                Unload
+              </Button>
+            </span>
+          ),
+        })}
+      </ItemTable>
     </div>
   );
 }

@@ -5,10 +5,11 @@
 import { sysReplicationDrGrace } from '@holdfast/api/endpoints/sys-replication-safety';
 import { Link } from 'wouter';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useTypedRead } from '../../api/use-typed-read.ts';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Table } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, ErrorNotice } from '../../components/page.tsx';
 import { utcText } from '../../components/time.ts';
 import { leaseRoute } from '../../route-paths.ts';
 
@@ -21,11 +22,9 @@ type Grace = {
   }[];
 };
 
-const PATH = 'sys/replication/dr/grace';
-
 export function GraceCard() {
   const { data, error, again } = useTypedRead<Grace>(sysReplicationDrGrace);
-  const whyNot = useDenialReason([PATH]);
+  const whyNot = useDenial('sys/replication/dr/grace', 'delete', 'sudo');
   return (
     <Card title="Leases in their grace period">
       <ErrorNotice error={error} title="The grace period cannot be read" />
@@ -36,24 +35,23 @@ export function GraceCard() {
             Their holders could not renew them during the outage, and can do so now.
             {data.truncated && ' The list is truncated.'}
           </p>
-          <Table label="Leases in their grace period" columns={['Lease', 'Expiry', 'Grace until']}>
-            {data.leases.map(({ lease_id, expire_time, grace_until }) => (
-              <tr key={lease_id}>
-                <td>
-                  <Link href={leaseRoute(lease_id)} className="wide-name">
-                    {lease_id}
-                  </Link>
-                </td>
-                <td>{utcText(expire_time)}</td>
-                <td>{utcText(grace_until)}</td>
-              </tr>
-            ))}
-          </Table>
+          <ItemTable label="Leases in their grace period" items={data.leases}>
+            {({ lease_id, expire_time, grace_until }) => ({
+              key: lease_id,
+              Lease: (
+                <Link href={leaseRoute(lease_id)} className="wide-name">
+                  {lease_id}
+                </Link>
+              ),
+              Expiry: utcText(expire_time),
+              'Grace until': utcText(grace_until),
+            })}
+          </ItemTable>
           <div className="form-actions">
             <ActionButton
               label="End the grace period"
               danger
-              why={whyNot(PATH, 'delete', 'sudo')}
+              why={whyNot}
               title="End the grace period now?"
               confirm="End grace period"
               act={() => call(sysReplicationDrGrace, 'delete').then(again)}

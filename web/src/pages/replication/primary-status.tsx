@@ -6,7 +6,8 @@ import { type DrStatus, isConnected, type SecondaryRow } from '../../cluster/fac
 import { stateLabel } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -84,30 +85,19 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
   const rows = secondaryRows(dr);
   if (rows.length === 0) return <NoSecondaries type="dr" />;
   return (
-    <Table
-      label="Secondaries"
-      columns={[
-        'Secondary ID',
-        'Connected?',
-        'State',
-        'Lag',
-        'Merkle root',
-
-        'Last heartbeat',
-        'URL',
-      ]}
-    >
-      {rows.map(({ id, row }) => (
-        <tr key={id}>
-          <td>
+    <ItemTable label="Secondaries" items={rows}>
+      {({ id, row }) => ({
+        key: id,
+        'Secondary ID': (
+          <>
             <strong className="wide-name">{id}</strong>
             <span className="help block">{row?.build}</span>
-          </td>
-          <td>
-            <LinkTag connected={row && isConnected(row)} />
-          </td>
-          <td>{row === undefined || row.lag_unknown_since ? '–' : (PHASE.get(row.state) ?? row.state)}</td>
-          <td>
+          </>
+        ),
+        'Connected?': <LinkTag connected={row && isConnected(row)} />,
+        State: row === undefined || row.lag_unknown_since ? '–' : (PHASE.get(row.state) ?? row.state),
+        Lag: (
+          <>
             {row === undefined ? 'unknown' : behindText(row, now)}
             {row?.lag_unknown_since !== undefined && (row.lag_records ?? 0) > 0 && (
               <span className="help block">
@@ -120,22 +110,23 @@ export function SecondariesTable({ dr }: { readonly dr: DrStatus }) {
                 there
               </span>
             )}
-          </td>
-          <td>
+          </>
+        ),
+        'Merkle root': (
+          <>
             {row === undefined ? '–' : <Agreement dr={dr} row={row} />}
             {row?.initial_copy && <span className="help block">{UNVERIFIED}</span>}
-          </td>
-          <td>{row?.last_heartbeat === undefined ? '–' : agoText(row.last_heartbeat, now)}</td>
-          <td>
-            {row === undefined || row.api_address === '' ? (
-              'URL unavailable'
-            ) : (
-              <UiLink address={row.api_address} />
-            )}
-          </td>
-        </tr>
-      ))}
-    </Table>
+          </>
+        ),
+        'Last heartbeat': row?.last_heartbeat === undefined ? '–' : agoText(row.last_heartbeat, now),
+        URL:
+          row === undefined || row.api_address === '' ? (
+            'URL unavailable'
+          ) : (
+            <UiLink address={row.api_address} />
+          ),
+      })}
+    </ItemTable>
   );
 }
 

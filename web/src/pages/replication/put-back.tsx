@@ -6,7 +6,7 @@
 
 import { useEffect, useState } from 'react';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { dataOf, useTypedRead } from '../../api/use-typed-read.ts';
 import type { StatusLabel } from '../../cluster/labels.ts';
 import { noteRecoveryChange, recoveryChangesStore } from '../../cluster/recovery-changes.ts';
@@ -14,7 +14,8 @@ import { useCluster } from '../../cluster/use-cluster.ts';
 import type { Cluster } from '../../cluster/watch.ts';
 import { Button } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { Card, ErrorNotice, Loading, Notice, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, ErrorNotice, Loading, Notice, Tag } from '../../components/page.tsx';
 import { type PickRow, PickTable } from '../../components/pick-table.tsx';
 import { countedText, utcText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
@@ -105,8 +106,7 @@ function OneSet({
     readonly complete: boolean;
     readonly reason: string;
   }>(TYPES[type].putBackSet, { id });
-  const request = `sys/replication/${type}/put-back/${id}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`sys/replication/${type}/put-back/${id}`, 'update', 'sudo');
   const { picked, setPicked, settle, notices } = useBulkAction(data, again);
   const strandedPage = strandedPageOf(useCluster(), type, kept_by);
   const writes = data?.writes ?? [];
@@ -172,9 +172,7 @@ function OneSet({
           <ActionButton
             label="Put back"
             kind="primary"
-            why={
-              whyNot(request, 'update', 'sudo') ?? (chosen.length === 0 ? 'Select writes first.' : undefined)
-            }
+            why={whyNot ?? (chosen.length === 0 ? 'Select writes first.' : undefined)}
             title={`Put back ${countedText(chosen.length, 'write')}?`}
             confirm="Put back"
             agree={
@@ -221,22 +219,20 @@ function strandedPageOf({ dr, performance }: Cluster, type: ReplicationType, id:
 
 function NotPutBack({ left }: { readonly left: readonly Unrestorable[] }) {
   return (
-    <Table label="Lost writes that cannot be put back" columns={['Cannot be put back', 'Reason']}>
-      {left.map(({ kind, reason, paths }) => (
-        <tr key={kind + reason}>
-          <td>
-            {paths.length === 0
-              ? kind
-              : paths.map(({ path }) => (
-                  <p key={path}>
-                    <span className="wide-name">{path}</span>
-                  </p>
-                ))}
-          </td>
-          <td>{reason}</td>
-        </tr>
-      ))}
-    </Table>
+    <ItemTable label="Lost writes that cannot be put back" items={left}>
+      {({ kind, reason, paths }) => ({
+        key: kind + reason,
+        'Cannot be put back':
+          paths.length === 0
+            ? kind
+            : paths.map(({ path }) => (
+                <p key={path}>
+                  <span className="wide-name">{path}</span>
+                </p>
+              )),
+        Reason: reason,
+      })}
+    </ItemTable>
   );
 }
 

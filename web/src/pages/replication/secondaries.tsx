@@ -4,7 +4,8 @@ import { useCapabilities } from '../../api/use-capabilities.ts';
 import { isConnected } from '../../cluster/facts.ts';
 import { useWhyNot } from '../../cluster/use-cluster.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Table } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card } from '../../components/page.tsx';
 import { addSecondaryArea } from '../../replication-pages.ts';
 import { DrLayout } from './layout.tsx';
 import { LinkTag, NoSecondaries } from './link-state.tsx';
@@ -34,25 +35,15 @@ export default function Secondaries() {
             {rows.length === 0 ? (
               <NoSecondaries type="dr" />
             ) : (
-              <Table
-                label="List of secondaries"
-                columns={['Secondary ID', 'Connection', 'Cluster address', 'Action']}
-              >
-                {rows.map(({ id, row }) => (
-                  <tr key={id}>
-                    <td>
-                      <strong className="wide-name">{id}</strong>
-                    </td>
-                    <td>
-                      <LinkTag connected={row && isConnected(row)} />
-                    </td>
-                    <td>{row?.cluster_address || '–'}</td>
-                    <td>
-                      <RevokeButton type="dr" id={id} why={whyNotRevoke} />
-                    </td>
-                  </tr>
-                ))}
-              </Table>
+              <ItemTable label="List of secondaries" items={rows}>
+                {({ id, row }) => ({
+                  key: id,
+                  'Secondary ID': <strong className="wide-name">{id}</strong>,
+                  Connection: <LinkTag connected={row && isConnected(row)} />,
+                  'Cluster address': row?.cluster_address || '–',
+                  Action: <RevokeButton type="dr" id={id} why={whyNotRevoke} />,
+                })}
+              </ItemTable>
             )}
           </Card>
         );

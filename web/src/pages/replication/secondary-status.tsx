@@ -6,7 +6,8 @@ import { type DrStatus, isConnected } from '../../cluster/facts.ts';
 import { connectionLabel, type StateLabel, stateLabel } from '../../cluster/labels.ts';
 import { OWN_LAG } from '../../cluster/lag.ts';
 import { useCluster, useUnknownSince } from '../../cluster/use-cluster.ts';
-import { Card, Notice, type Row, Rows, Tag } from '../../components/page.tsx';
+import type { RowList } from '../../components/page.tsx';
+import { Card, Notice, Rows, Tag } from '../../components/page.tsx';
 import { agoText, clockText, durationText, numberText } from '../../components/time.ts';
 import { UiLink } from '../../components/ui-link.tsx';
 import { useNow } from '../../components/use-now.ts';
@@ -115,7 +116,7 @@ function PrimaryCards({ dr }: { readonly dr: DrStatus }) {
  * Returns the rows that compare this cluster with its primary. The primary's Merkle root and WAL index, and the durable index,
  * are shown only while they differ from this cluster's applied values.
  */
-function comparedRows(dr: DrStatus): readonly Row[] {
+function comparedRows(dr: DrStatus): RowList {
   const agreement = secondaryAgreement(dr);
   const root = (text: string) => (text === '' ? 'unknown' : <code>{text}</code>);
   return [
@@ -135,16 +136,16 @@ function comparedRows(dr: DrStatus): readonly Row[] {
       term: 'Last WAL entry of the primary',
       value: numberText(dr.primary_announced_index) || 'unknown',
     },
-  ].filter((row) => row !== false);
+  ];
 }
 
-function primaryRows(dr: DrStatus): readonly Row[] {
+function primaryRows(dr: DrStatus): RowList {
   const primary = dr.primaries[0];
   const others = dr.known_primary_cluster_addrs.filter((address) => address !== dr.primary_cluster_addr);
   const api = primary?.api_address ?? '';
   return [
     { term: 'Primary cluster address', value: dr.primary_cluster_addr },
-    ...(others.length > 0 ? [{ term: 'Other known addresses', value: others.join(', ') }] : []),
+    others.length > 0 && { term: 'Other known addresses', value: others.join(', ') },
     { term: 'View primary cluster', value: api === '' ? 'URL unavailable' : <UiLink address={api} /> },
     {
       term: 'Build',
@@ -159,8 +160,6 @@ function primaryRows(dr: DrStatus): readonly Row[] {
       term: 'Clock skew',
       value: primary && isConnected(primary) ? `${primary.clock_skew_ms} ms` : 'unknown',
     },
-    ...(dr.primary_sealed
-      ? [{ term: 'Primary', value: 'It was demoted or sealed. This is its last write.' }]
-      : []),
+    dr.primary_sealed && { term: 'Primary', value: 'It was demoted or sealed. This is its last write.' },
   ];
 }

@@ -3,7 +3,7 @@ import { type ReindexStatus, UNVERIFIED } from '@holdfast/api/dr-status';
 import { Link } from 'wouter';
 import type { DrStatus } from '../../cluster/facts.ts';
 import { Notice, Progress, type Row, Rows } from '../../components/page.tsx';
-import { bytesText, durationText, numberText } from '../../components/time.ts';
+import { bytesText, countedText, durationText, numberText } from '../../components/time.ts';
 import { promotionText } from './last-promotion.ts';
 
 export function StatusRows({
@@ -25,44 +25,28 @@ export function StatusRows({
           value: <code>{dr.cluster_id}</code>,
           help: 'The same on all clusters of the set.',
         },
-        ...(dr.durability_mode === undefined
-          ? []
-          : [
-              {
-                term: 'Replication',
-                value: dr.durability_mode.summary,
-                help: 'While it is semi-synchronous, a write is acknowledged once the DR secondary has it on disk.',
-              },
-            ]),
+        dr.durability_mode !== undefined && {
+          term: 'Replication',
+          value: dr.durability_mode.summary,
+          help: 'While it is semi-synchronous, a write is acknowledged once the DR secondary has it on disk.',
+        },
         ...more,
-        ...(isCompared
-          ? []
-          : [
-              {
-                term: 'Merkle root index',
-                value: dr.merkle_root === '' ? 'unknown' : <code>{dr.merkle_root}</code>,
-                help: 'A checksum of all stored data. Clusters with the same data have the same one.',
-              },
-            ]),
+        !isCompared && {
+          term: 'Merkle root index',
+          value: dr.merkle_root === '' ? 'unknown' : <code>{dr.merkle_root}</code>,
+          help: 'A checksum of all stored data. Clusters with the same data have the same one.',
+        },
         {
           term: 'Epoch',
           value: numberText(dr.epoch?.counter),
           help: 'Increases with every promotion. The primary with the higher epoch wins.',
         },
         { term: 'Last promotion', value: promotionText(dr.last_promotion) },
-        ...(dr.stranded_sets > 0
-          ? [
-              {
-                term: 'Stranded writes',
-                value: (
-                  <Link
-                    href={strandedRoute(dr)}
-                  >{`${dr.stranded_sets} ${dr.stranded_sets === 1 ? 'set' : 'sets'}`}</Link>
-                ),
-                help: 'Writes of a former primary that never reached the new one.',
-              },
-            ]
-          : []),
+        dr.stranded_sets > 0 && {
+          term: 'Stranded writes',
+          value: <Link href={strandedRoute(dr)}>{countedText(dr.stranded_sets, 'set')}</Link>,
+          help: 'Writes of a former primary that never reached the new one.',
+        },
       ]}
     />
   );

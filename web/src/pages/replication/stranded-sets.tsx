@@ -15,6 +15,7 @@ import { refresh } from '../../cluster/watch.ts';
 import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
 import { Card, Empty, ErrorNotice, Loading, Notice, Rows, Table, Tag } from '../../components/page.tsx';
 import { agoText, clockText, countedText, numberText, utcText } from '../../components/time.ts';
 import { useNow } from '../../components/use-now.ts';
@@ -79,24 +80,21 @@ function List({ type, sets }: { readonly type: ReplicationType; readonly sets: r
           Other clusters may have some: the Lost writes page of the primary lists them all.
         </Empty>
       ) : (
-        <Table label="Stranded sets" columns={['Set', 'WAL', 'Entries', 'Written', 'Kept', 'Complete?']}>
-          {sets.map((set) => (
-            <tr key={set.id}>
-              <td>
-                <Link href={`${path}?set=${encodeURIComponent(set.id)}`}>
-                  <code>{set.id}</code>
-                </Link>
-              </td>
-              <td>{logText(set)}</td>
-              <td>{numberText(set.changes)}</td>
-              <td>{writtenText(set)}</td>
-              <td>{agoText(set.kept, now)}</td>
-              <td>
-                <CompletenessTag set={set} />
-              </td>
-            </tr>
-          ))}
-        </Table>
+        <ItemTable label="Stranded sets" items={sets}>
+          {(set) => ({
+            key: set.id,
+            Set: (
+              <Link href={`${path}?set=${encodeURIComponent(set.id)}`}>
+                <code>{set.id}</code>
+              </Link>
+            ),
+            WAL: logText(set),
+            Entries: numberText(set.changes),
+            Written: writtenText(set),
+            Kept: agoText(set.kept, now),
+            'Complete?': <CompletenessTag set={set} />,
+          })}
+        </ItemTable>
       )}
     </Card>
   );

@@ -2,13 +2,11 @@
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
 import { sysStorageRaftConversion } from '@holdfast/api/endpoints/sys-storage-raft';
-import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { TokenField } from '../../components/field.tsx';
-import { Form } from '../../components/form.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
+import { PastedToken } from '../../components/pasted-token.tsx';
 import { ShareForm } from '../../components/share-form.tsx';
 import { ConversionProgress, sentenceOf } from './progress.tsx';
 
@@ -39,23 +37,17 @@ export default function PendingRestore({ restore }: { readonly restore: RestoreP
 }
 
 function Cancel() {
-  const [token, setToken] = useState('');
   return (
     <details className="more">
       <summary>Return to the former data</summary>
-      <Form
+      <PastedToken
+        label="Token of the former data"
+        help="It needs delete on sys/storage/raft/conversion."
+        missing="Enter a token."
         submit="Cancel the restore"
         secondary
-        why={token === '' ? 'Enter a token.' : undefined}
-        act={() => call(sysStorageRaftConversion, 'delete', {}, { token }).then(refresh)}
-      >
-        <TokenField
-          label="Token of the former data"
-          value={token}
-          onChange={setToken}
-          help="It needs delete on sys/storage/raft/conversion."
-        />
-      </Form>
+        take={(token) => call(sysStorageRaftConversion, 'delete', {}, { token }).then(refresh)}
+      />
     </details>
   );
 }

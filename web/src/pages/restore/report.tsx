@@ -4,6 +4,7 @@
  */
 import type { ConversionFinding, ConversionReport } from '@holdfast/api/conversion-report';
 import { Button } from '../../components/button.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
 import { Rows, Table } from '../../components/page.tsx';
 import { numberText } from '../../components/time.ts';
 
@@ -67,28 +68,23 @@ export function FindingTable({
   return (
     <div className="stack tight">
       <h3>{title}</h3>
-      <Table label={title} columns={['Path and reason', ...(excluding ? ['Accept the loss'] : [])]}>
-        {findings.map(({ paths, count, text }) => (
-          <tr key={paths[0] + text}>
-            <td>
-              <div>
-                {paths.map((path) => (
-                  <p key={path}>
-                    <code>{path}</code>
-                  </p>
-                ))}
-                <More count={count - paths.length} />
-                <p className="help">{text}</p>
-              </div>
-            </td>
-            {excluding && (
-              <td>
-                <Exclude paths={paths} excluding={excluding} />
-              </td>
-            )}
-          </tr>
-        ))}
-      </Table>
+      <ItemTable label={title} items={findings}>
+        {({ paths, count, text }) => ({
+          key: paths[0] + text,
+          'Path and reason': (
+            <div>
+              {paths.map((path) => (
+                <p key={path}>
+                  <code>{path}</code>
+                </p>
+              ))}
+              <More count={count - paths.length} />
+              <p className="help">{text}</p>
+            </div>
+          ),
+          ...(excluding && { 'Accept the loss': <Exclude paths={paths} excluding={excluding} /> }),
+        })}
+      </ItemTable>
     </div>
   );
 }

@@ -10,7 +10,7 @@ import {
 } from '@holdfast/api/endpoints/sys-storage-raft';
 import { useState } from 'react';
 import { call, sendFile } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { usePollWhile, useTypedRead } from '../../api/use-typed-read.ts';
 import { RESTORED } from '../../cluster/labels.ts';
@@ -36,7 +36,7 @@ export default function Restore() {
   const [excluded, setExcluded] = useState('');
   const [keepsClosed, setKeepsClosed] = useState(false);
   const reading = useTypedRead<ConversionStatus>(sysStorageRaftConversion);
-  const isAbsent = reading.error instanceof ServerError && reading.error.status === 404;
+  const isAbsent = hasStatus(reading.error, 404);
   const status = isAbsent ? undefined : reading.data;
   const isRunning = status !== undefined && !hasEnded(status);
   usePollWhile(isRunning && status.keys === undefined, reading);

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react';
 import type { Seal } from '../../cluster/facts.ts';
 import { keysPower } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
-import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { type Tab, TabbedHeader } from '../../components/page.tsx';
 
 const TABS: readonly Tab[] = [
   { to: '/seal', label: 'Status' },
@@ -18,18 +18,16 @@ const TABS: readonly Tab[] = [
 
 export function SealLayout({ children }: { readonly children: (seal: Seal) => ReactNode }) {
   const { seal } = useCluster();
-  const part = useOpenTab(TABS);
   if (seal === undefined) return null;
   const { auto, threshold, shares } = seal;
   const needed = `${threshold} of ${shares}`;
   return (
     <>
-      <PageHeader title="Seal" part={part}>
+      <TabbedHeader title="Seal" tabs={TABS}>
         {auto === undefined
           ? `This cluster has a Shamir seal: each start needs ${needed} unseal keys.`
           : `${auto.recovered ? 'This node was unsealed with recovery keys' : `This cluster unseals itself with its ${auto.type} seal`}. The threshold is ${needed} recovery keys. ${keysPower(auto.strict)}`}
-      </PageHeader>
-      <Tabs label="Seal" tabs={TABS} />
+      </TabbedHeader>
       {children(seal)}
     </>
   );

@@ -2,21 +2,20 @@
 import { sysSeal } from '@holdfast/api/endpoints/sys-seal';
 import { sysHaStatus } from '@holdfast/api/endpoints/sys-status';
 import { call } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import type { Seal } from '../../cluster/facts.ts';
 import { list, object, text } from '../../cluster/json-fields.ts';
 import { keyName } from '../../cluster/labels.ts';
 import { useCluster } from '../../cluster/use-cluster.ts';
 import { refresh } from '../../cluster/watch.ts';
-import { Card, Table } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card } from '../../components/page.tsx';
 import { countedText } from '../../components/time.ts';
 import { RoleButton } from '../replication/role-button.tsx';
 
-const SEAL = 'sys/seal';
-
 export function SealNode({ seal }: { readonly seal: Seal }) {
-  const whyNot = useDenialReason([SEAL]);
+  const whyNot = useDenial('sys/seal', 'update', 'sudo');
   const isStandby = useCluster().health?.standby === true;
   const nodes = list(useRead(sysHaStatus).answer?.data['nodes']).map((node) => object(node) ?? {});
   const keys = countedText(seal.threshold, keyName(seal));
@@ -28,24 +27,21 @@ export function SealNode({ seal }: { readonly seal: Seal }) {
         {nodes.length > 1 && 'To seal the cluster, seal every node, the active one last.'}
       </p>
       {nodes.length > 1 && (
-        <Table label="Nodes to seal" columns={['Node', 'Role']}>
-          {nodes.map((node) => {
+        <ItemTable label="Nodes to seal" items={nodes}>
+          {(node) => {
             const address = text(node['api_address']);
-            return (
-              <tr key={address}>
-                <td>
-                  {/^https?:\/\//.test(address) ? <a href={`${address}/ui/seal`}>{address}</a> : address}
-                </td>
-                <td>{node['active_node'] === true ? 'Active node' : 'Standby node'}</td>
-              </tr>
-            );
-          })}
-        </Table>
+            return {
+              key: address,
+              Node: /^https?:\/\//.test(address) ? <a href={`${address}/ui/seal`}>{address}</a> : address,
+              Role: node['active_node'] === true ? 'Active node' : 'Standby node',
+            };
+          }}
+        </ItemTable>
       )}
       <div className="form-actions">
         <RoleButton
           label="Seal this node"
-          why={whyNot(SEAL, 'update', 'sudo')}
+          why={whyNot}
           title={(here) => `Seal this node of ${here}?`}
           confirm="Seal"
           act={async () => {

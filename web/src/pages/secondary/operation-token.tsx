@@ -10,7 +10,7 @@ import { type ReactNode, useEffect, useRef, useState } from 'react';
 import { flushSync } from 'react-dom';
 import { type ApiResponse, call } from '../../api/call.ts';
 import { newOtp } from '../../api/operation-token.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { useCluster, useWhyNot } from '../../cluster/use-cluster.ts';
 import { Button } from '../../components/button.tsx';
@@ -49,7 +49,7 @@ export default function OperationToken() {
     ) : (
       <>
         <ErrorNotice error={reading.error} title="The attempt cannot be shown" />
-        {reading.error instanceof ServerError && reading.error.status === 403 && (
+        {hasStatus(reading.error, 403) && (
           <Notice tone="info" title="This server requires a token to start an attempt.">
             <p>
               You can also use a batch token that was created on the primary in advance, with a policy for
@@ -240,9 +240,10 @@ function Running({ attempt, again }: { readonly attempt: Attempt; readonly again
         <Rows
           rows={[
             { term: 'Nonce', value: <code>{attempt.nonce}</code> },
-            ...(attempt.pgpFingerprint === ''
-              ? []
-              : [{ term: 'PGP key', value: <code>{attempt.pgpFingerprint}</code> }]),
+            attempt.pgpFingerprint !== '' && {
+              term: 'PGP key',
+              value: <code>{attempt.pgpFingerprint}</code>,
+            },
           ]}
         />
         {startedHere && otp !== undefined && (

@@ -5,7 +5,7 @@ import { grantedNames, isPattern, patternText, usesOf, viewing } from '../../api
 import { useAcl } from '../../api/use-acl.ts';
 import { NameList } from '../../components/name-list.tsx';
 import { OpenByName } from '../../components/open-by-name.tsx';
-import { Empty } from '../../components/page.tsx';
+import { Card, Empty } from '../../components/page.tsx';
 import { segmentInUrl } from '../../route-paths.ts';
 import type { Collection } from './collections.ts';
 import { checkPath } from './path.ts';
@@ -57,5 +57,32 @@ export function CollectionList({ of, folder = '', ...shown }: Props): ReactNode 
         />
       )}
     </>
+  );
+}
+
+/** The card of a collection. Its `create` button is in the head, or in the empty list. */
+export function CollectionCard({
+  title,
+  create,
+  purpose,
+  ...listed
+}: Omit<Props, 'empty'> & {
+  readonly title?: string;
+  readonly create: ReactNode;
+  /** What the items are for, shown while there are none. */
+  readonly purpose: ReactNode;
+}) {
+  const { label, list } = listed;
+  return (
+    <Card title={title ?? label} actions={(list.names.length > 0 || list.error !== undefined) && create}>
+      <CollectionList
+        {...listed}
+        empty={
+          <Empty title={`There are no ${label.toLowerCase()} yet`} action={create}>
+            {purpose}
+          </Empty>
+        }
+      />
+    </Card>
   );
 }

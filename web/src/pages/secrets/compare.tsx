@@ -8,7 +8,7 @@ import { SelectField } from '../../components/field.tsx';
 import { Empty, ErrorNotice, Loading } from '../../components/page.tsx';
 import { Comparison } from './comparison.tsx';
 import { type History, parseHistory, type VersionState, versionState } from './history.ts';
-import type { Mount } from './mounts.ts';
+import type { SecretProps } from './secret-layout.tsx';
 import { SecretLayout } from './secret-layout.tsx';
 
 function isDeletedOrDestroyed(state: VersionState | undefined): boolean {
@@ -16,10 +16,11 @@ function isDeletedOrDestroyed(state: VersionState | undefined): boolean {
 }
 
 export default function Compare() {
-  return <SecretLayout>{(mount, path) => <Versions mount={mount} path={path} />}</SecretLayout>;
+  return <SecretLayout>{(secret) => <Versions {...secret} />}</SecretLayout>;
 }
 
-function Versions({ mount, path }: { readonly mount: Mount; readonly path: string }) {
+function Versions(secret: SecretProps) {
+  const { mount, path } = secret;
   const { answer, error, loading } = useRead(kvV2Metadata, { path }, { mount: mount.path });
   if (loading) return <Loading what="Loading the versions" />;
   if (answer === undefined) return <ErrorNotice error={error} title="The versions cannot be listed" />;
@@ -29,18 +30,10 @@ function Versions({ mount, path }: { readonly mount: Mount; readonly path: strin
       <Empty title="There is only one version">Once there are more, two of them can be compared here.</Empty>
     );
   }
-  return <Pick mount={mount} path={path} history={history} />;
+  return <Pick {...secret} history={history} />;
 }
 
-function Pick({
-  mount,
-  path,
-  history,
-}: {
-  readonly mount: Mount;
-  readonly path: string;
-  readonly history: History;
-}) {
+function Pick({ mount, path, history }: SecretProps & { readonly history: History }) {
   const [search, setSearch] = useSearchParams();
   const [now] = useState(() => Date.now());
   const stateOf = (number: number): VersionState | undefined => {

@@ -17,26 +17,19 @@ import { secretRoute } from '../../route-paths.ts';
 import { Comparison } from './comparison.tsx';
 import { patchBetween } from './document.ts';
 import { kvPrefixes, missingCapabilityText } from './granted-paths.ts';
-import type { Mount } from './mounts.ts';
 import { SecretForm } from './secret-form.tsx';
+import type { SecretProps } from './secret-layout.tsx';
 import { SecretLayout } from './secret-layout.tsx';
-import type { May } from './use-rights.ts';
 import { useSecret } from './use-secret.ts';
 import { CAS_MISMATCH, storedV1, writeSecret } from './write.ts';
-
-type Props = { readonly mount: Mount; readonly path: string; readonly version: number; readonly may: May };
 
 export default function EditSecret() {
   const [search] = useSearchParams();
   const version = Number(search.get('version') ?? 0) || 0;
-  return (
-    <SecretLayout>
-      {(mount, path, may) => <Edit mount={mount} path={path} version={version} may={may} />}
-    </SecretLayout>
-  );
+  return <SecretLayout>{(secret) => <Edit {...secret} version={version} />}</SecretLayout>;
 }
 
-function Edit({ mount, path, version, may }: Props) {
+function Edit({ mount, path, version, may }: SecretProps & { readonly version: number }) {
   const go = useGo();
   const secret = useSecret(mount, path, version, may);
   const [keepsOthers, setKeepsOthers] = useState(true);

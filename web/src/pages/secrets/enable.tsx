@@ -1,6 +1,6 @@
 /** Mounting a secrets engine of any type that the server has. */
 import { sysMount } from '@holdfast/api/endpoints/sys-mounts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { RadioCards, TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
@@ -24,8 +24,7 @@ export default function EnableEngine() {
   const type = version === undefined ? choice : 'kv';
   const mountPath = path.trim().replace(/\/+$/, '');
   const wrong = checkPath(mountPath);
-  const request = `sys/mounts/${mountPath}`;
-  const whyNot = useDenialReason(wrong === undefined ? [request] : []);
+  const whyNot = useDenial(wrong === undefined ? `sys/mounts/${mountPath}` : undefined, 'update', 'create');
   return (
     <>
       <PageHeader title="Enable a secrets engine" crumbs={[{ to: '/secrets', label: 'Secrets' }]}>
@@ -43,7 +42,7 @@ export default function EnableEngine() {
             ...fieldsOf(type),
             ...(version !== undefined && { options: { version } }),
           }}
-          why={wrong ?? whyNot(request, 'update', 'create')}
+          why={wrong ?? whyNot}
           submit="Enable engine"
           onDone={() => go(mountType(type).contents?.(mountPath) ?? mountRoute(mountPath))}
           cancel={<ButtonLink to="/secrets">Cancel</ButtonLink>}

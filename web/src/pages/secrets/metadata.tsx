@@ -2,41 +2,38 @@
 import { kvV2Metadata } from '@holdfast/api/endpoints/kv-v2';
 import { useState } from 'react';
 import { type ApiResponse, call } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { hasStatus, ServerError } from '../../api/server-error.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Form } from '../../components/form.tsx';
 import { Card, ErrorNotice, Loading, Notice, Rows, Warnings } from '../../components/page.tsx';
 import { PairRows } from '../../components/pair-rows.tsx';
 import { checkPairs, objectOfPairs, type PairErrors, pairsOf, samePairs } from '../../components/pairs.ts';
 import { utcText } from '../../components/time.ts';
-import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { useDraft } from '../../leaving/use-draft.ts';
 import { useLatestWhenSaved } from '../../leaving/use-latest-when-saved.ts';
 import { parseHistory } from './history.ts';
-import type { Mount } from './mounts.ts';
+import type { SecretProps } from './secret-layout.tsx';
 import { SecretLayout } from './secret-layout.tsx';
 
 const SETTINGS: readonly string[] = ['max_versions', 'cas_required', 'delete_version_after'];
 
 export default function Metadata() {
-  return <SecretLayout>{(mount, path) => <Forms mount={mount} path={path} />}</SecretLayout>;
+  return <SecretLayout>{(secret) => <Forms {...secret} />}</SecretLayout>;
 }
 
-function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }) {
-  const request = `${mount.path}metadata/${path}`;
-  const whyNot = useDenialReason([request]);
+function Forms({ mount, path }: SecretProps) {
+  const why = useDenial(`${mount.path}metadata/${path}`, 'update');
   const { answer, error, loading, again } = useRead(kvV2Metadata, { path }, { mount: mount.path });
   const settled = useLatestWhenSaved(answer);
   const [saved, setSaved] = useState<ApiResponse>();
   if (loading) return <Loading what="Loading the metadata" />;
   // Metadata can be written before there is any version.
-  const nothing = error instanceof ServerError && error.status === 404;
+  const nothing = hasStatus(error, 404);
   if (answer === undefined && !nothing)
     return <ErrorNotice error={error} title="The metadata cannot be read" />;
   const data = settled?.data ?? {};
-  const why = whyNot(request, 'update');
   const done = (result: ApiResponse): void => {
     setSaved(result);
     again();
@@ -65,26 +62,15 @@ function Forms({ mount, path }: { readonly mount: Mount; readonly path: string }
           />
         )}
       </Card>
-      <SummaryCard
+      <EndpointCard
         endpoint={kvV2Metadata}
         data={answer?.data ?? {}}
         fields={SETTINGS}
         why={why}
         onSaved={again}
-      >
-        {(editing, stored) => (
-          <EndpointForm
-            {...editing}
-            endpoint={kvV2Metadata}
-            operation="update"
-            fields={SETTINGS}
-            initial={stored}
-            sender={senderFor(stored)}
-            values={{ path }}
-            options={{ mount: mount.path }}
-          />
-        )}
-      </SummaryCard>
+        mount={mount.path}
+        form={(stored) => ({ values: { path }, sender: senderFor(stored) })}
+      />
       {answer !== undefined && (
         <Card title="Times">
           <Rows

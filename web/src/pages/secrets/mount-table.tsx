@@ -1,8 +1,8 @@
 /** Secrets engines or auth methods, those that are built in at the end. */
 import '../../components/daily.css';
 import { Link } from 'wouter';
-import { Filtered } from '../../components/filtered.tsx';
-import { Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Tag } from '../../components/page.tsx';
 import { MountIcon } from './mount-icon.tsx';
 import { isBuiltIn, type Mount, mountTypeLabel } from './mounts.ts';
 
@@ -24,61 +24,51 @@ export function MountTable({
     ...mounts.filter(({ type }) => isBuiltIn(type)),
   ];
   return (
-    <Filtered
+    <ItemTable
       label={label}
       items={sorted}
       text={(mount) => `${mount.path} ${mountTypeLabel(mount)} ${mount.description}`}
+      rowClass="mount-row"
     >
-      {(shown) => (
-        <Table label={label} columns={['Path', 'Type', 'Description', 'Settings']}>
-          {shown.map((mount) => (
-            <MountRow key={mount.path} mount={mount} to={to(mount)} settings={settings(mount.path)} />
-          ))}
-        </Table>
-      )}
-    </Filtered>
+      {(mount) => ({
+        key: mount.path,
+        Path: <MountName mount={mount} to={to(mount)} />,
+        Type: (
+          <>
+            <Tag tone={isBuiltIn(mount.type) ? 'neutral' : 'info'}>{mountTypeLabel(mount)}</Tag>{' '}
+            {mount.local && !isBuiltIn(mount.type) && <Tag>Local</Tag>}
+          </>
+        ),
+        Description: mount.description || <span className="muted">–</span>,
+        Settings: <Settings mount={mount} to={settings(mount.path)} />,
+      })}
+    </ItemTable>
   );
 }
 
-function MountRow({
-  mount,
-  to,
-  settings,
-}: {
-  readonly mount: Mount;
-  readonly to: string | undefined;
-  readonly settings: string | undefined;
-}) {
+type LinkProps = { readonly mount: Mount; readonly to: string | undefined };
+
+function MountName({ mount, to }: LinkProps) {
   return (
-    <tr className="mount-row">
-      <td>
-        <span className="with-icon">
-          <MountIcon type={mount.type} />
-          {to === undefined ? (
-            <span className="wide-name">{mount.path}</span>
-          ) : (
-            <Link href={to} className="wide-name">
-              <strong>{mount.path}</strong>
-            </Link>
-          )}
-        </span>
-      </td>
-      <td>
-        <Tag tone={isBuiltIn(mount.type) ? 'neutral' : 'info'}>{mountTypeLabel(mount)}</Tag>{' '}
-        {mount.local && !isBuiltIn(mount.type) && <Tag>Local</Tag>}
-      </td>
-      <td>{mount.description || <span className="muted">–</span>}</td>
-      <td>
-        {isBuiltIn(mount.type) ? (
-          <span className="muted">Built in</span>
-        ) : settings === undefined ? (
-          <span className="muted">–</span>
-        ) : (
-          <Link href={settings} aria-label={`Settings of ${mount.path}`}>
-            Settings
-          </Link>
-        )}
-      </td>
-    </tr>
+    <span className="with-icon">
+      <MountIcon type={mount.type} />
+      {to === undefined ? (
+        <span className="wide-name">{mount.path}</span>
+      ) : (
+        <Link href={to} className="wide-name">
+          <strong>{mount.path}</strong>
+        </Link>
+      )}
+    </span>
+  );
+}
+
+function Settings({ mount, to }: LinkProps) {
+  if (isBuiltIn(mount.type)) return <span className="muted">Built in</span>;
+  if (to === undefined) return <span className="muted">–</span>;
+  return (
+    <Link href={to} aria-label={`Settings of ${mount.path}`}>
+      Settings
+    </Link>
   );
 }

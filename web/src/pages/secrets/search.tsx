@@ -11,7 +11,8 @@ import { type Match, type SearchState, useSearch } from '../../api/use-search.ts
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { matcher, pageRange } from '../../components/filter.ts';
-import { Card, Empty, ErrorNotice, PageHeader, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, Empty, ErrorNotice, PageHeader, Tag } from '../../components/page.tsx';
 import { Pager } from '../../components/pager.tsx';
 import { countedText } from '../../components/time.ts';
 import { folderRoute, secretRoute } from '../../route-paths.ts';
@@ -115,29 +116,26 @@ function Matches({ matches }: { readonly matches: readonly Match[] }) {
   const range = pageRange(page, matches.length);
   return (
     <>
-      <Table label="Secrets found" columns={['Secret', 'Folder']}>
-        {matches.slice(range.start, range.end).map(({ mount, path }) => (
-          <tr key={mount + path}>
-            <td>
-              {mayOpenMatch(acl, { mount, path }) ? (
-                <Link href={secretRoute(mount, path)} className="wide-name">
-                  <strong>{leafOf(path)}</strong>
-                </Link>
-              ) : (
-                <span className="wide-name">
-                  {leafOf(path)} <Tag>No access</Tag>
-                </span>
-              )}
-            </td>
-            <td>
-              <Link href={folderRoute(mount, parentOf(path))} className="wide-name">
-                {mount}
-                {parentOf(path)}
-              </Link>
-            </td>
-          </tr>
-        ))}
-      </Table>
+      <ItemTable label="Secrets found" items={matches.slice(range.start, range.end)}>
+        {({ mount, path }) => ({
+          key: mount + path,
+          Secret: mayOpenMatch(acl, { mount, path }) ? (
+            <Link href={secretRoute(mount, path)} className="wide-name">
+              <strong>{leafOf(path)}</strong>
+            </Link>
+          ) : (
+            <span className="wide-name">
+              {leafOf(path)} <Tag>No access</Tag>
+            </span>
+          ),
+          Folder: (
+            <Link href={folderRoute(mount, parentOf(path))} className="wide-name">
+              {mount}
+              {parentOf(path)}
+            </Link>
+          ),
+        })}
+      </ItemTable>
       <Pager label="Secrets found" range={range} total={matches.length} onPage={setPage} />
     </>
   );

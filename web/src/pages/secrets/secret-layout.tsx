@@ -10,13 +10,16 @@ import { leafOf } from './path.ts';
 import { useMount } from './use-mount.ts';
 import { type May, useRights } from './use-rights.ts';
 
-/** `children` gets the mount, the path and the token's capabilities, once they are known. */
+/** A secret's mount and path, and the token's capabilities on it. */
+export type SecretProps = { readonly mount: Mount; readonly path: string; readonly may: May };
+
+/** `children` gets the secret, once its mount and the capabilities are known. */
 export function SecretLayout({
   actions,
   children,
 }: {
-  readonly actions?: (mount: Mount, path: string, may: May) => ReactNode;
-  readonly children: (mount: Mount, path: string, may: May) => ReactNode;
+  readonly actions?: (secret: SecretProps) => ReactNode;
+  readonly children: (secret: SecretProps) => ReactNode;
 }) {
   const { mount: mountPath, path } = useRouteParams();
   const { mount, error } = useMount(mountPath);
@@ -41,7 +44,7 @@ export function SecretLayout({
         title={leafOf(path)}
         part={part === 'Secret' ? undefined : part}
         crumbs={kvCrumbs(mountPath, path)}
-        actions={mount && may && actions?.(mount, path, may)}
+        actions={mount && may && actions?.({ mount, path, may })}
       />
       {may?.('metadata', 'read') && (
         <Tabs
@@ -53,7 +56,7 @@ export function SecretLayout({
       {may === undefined && error === undefined && <Loading what="Loading the engine" />}
       {mount && may && (
         <div key={`${mountPath} ${path}`} className="stack">
-          {children(mount, path, may)}
+          {children({ mount, path, may })}
         </div>
       )}
     </>

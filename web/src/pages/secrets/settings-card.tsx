@@ -3,11 +3,11 @@
 import type { Endpoint } from '@holdfast/api';
 import type { Json } from '../../api/call.ts';
 import { isDenied } from '../../api/denied.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { Card, ErrorNotice, Loading, type Row } from '../../components/page.tsx';
-import { EndpointForm, type EndpointFormProps } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
+import type { EndpointFormProps } from '../../forms/endpoint-form.tsx';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 
 export type SettingsForm = Pick<
   EndpointFormProps,
@@ -40,7 +40,7 @@ export function SettingsCard({
   readonly why: string | undefined;
 }) {
   const { answer, error, loading, again } = useRead(endpoint, values, options);
-  const isUnset = unset !== undefined && error instanceof ServerError && error.status === 404;
+  const isUnset = unset !== undefined && hasStatus(error, 404);
   const data = answer?.data ?? (isUnset ? unset : undefined);
   if (data === undefined) {
     return (
@@ -56,21 +56,13 @@ export function SettingsCard({
   }
   const { fields, labels } = form(data);
   return (
-    <SummaryCard
+    <EndpointCard
       {...{ title, endpoint, data, fields, labels, facts, why }}
       mount={options.mount}
       isNew={isUnset && !isOptional}
       intro={!isUnset && <ErrorNotice error={error} title="The settings cannot be read" />}
       onSaved={again}
-    >
-      {(editing, settings) => (
-        <EndpointForm
-          {...editing}
-          {...{ endpoint, values, options }}
-          operation="update"
-          {...form(settings)}
-        />
-      )}
-    </SummaryCard>
+      form={(settings) => ({ values, ...form(settings) })}
+    />
   );
 }

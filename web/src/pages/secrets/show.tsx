@@ -24,10 +24,9 @@ import type { SecretAddress } from './calls.ts';
 import { CopyAsCall } from './copy-as-call.tsx';
 import { missingCapabilityText } from './granted-paths.ts';
 import { versionState } from './history.ts';
-import type { Mount } from './mounts.ts';
 import { parentOf } from './path.ts';
+import type { SecretProps } from './secret-layout.tsx';
 import { SecretLayout } from './secret-layout.tsx';
-import type { May } from './use-rights.ts';
 import { type Secret, useSecret } from './use-secret.ts';
 import { ValueTable } from './value-table.tsx';
 import { ValueTools } from './value-tools.tsx';
@@ -40,7 +39,7 @@ export default function ShowSecret() {
     <SecretLayout
       // The button is shown only for the current version. Whether a numbered version has data to edit is known only once it is
       // read.
-      actions={(mount, path, may) =>
+      actions={({ mount, path, may }) =>
         version === 0 &&
         may('data', 'update', 'patch') && (
           <ButtonLink to={secretRoute(mount.path, path, 'edit')} kind="primary">
@@ -49,24 +48,12 @@ export default function ShowSecret() {
         )
       }
     >
-      {(mount, path, may) => (
-        <SecretView mount={mount} path={path} version={mount.version === 2 ? version : 0} may={may} />
-      )}
+      {(secret) => <SecretView {...secret} version={secret.mount.version === 2 ? version : 0} />}
     </SecretLayout>
   );
 }
 
-function SecretView({
-  mount,
-  path,
-  version,
-  may,
-}: {
-  readonly may: May;
-  readonly mount: Mount;
-  readonly path: string;
-  readonly version: number;
-}) {
+function SecretView({ mount, path, may, version }: SecretProps & { readonly version: number }) {
   const secret = useSecret(mount, path, version, may);
   const acl = useAcl();
   const now = useNow();
@@ -151,16 +138,10 @@ function SecretView({
 function Missing({
   mount,
   path,
+  may,
   secret,
   number,
-  may,
-}: {
-  readonly may: May;
-  readonly mount: Mount;
-  readonly path: string;
-  readonly secret: Secret;
-  readonly number: number | undefined;
-}) {
+}: SecretProps & { readonly secret: Secret; readonly number: number | undefined }) {
   const now = useNow();
   const version = secret.history?.versions.find((entry) => entry.number === number);
   if (secret.history === undefined || version === undefined) {
@@ -270,17 +251,7 @@ function masked(document: Readonly<Record<string, unknown>>): Readonly<Record<st
   return Object.fromEntries(Object.keys(document).map((key) => [key, '••••••••']));
 }
 
-function DeleteSecret({
-  mount,
-  path,
-  may,
-  onDone,
-}: {
-  readonly may: May;
-  readonly mount: Mount;
-  readonly path: string;
-  readonly onDone: () => void;
-}) {
+function DeleteSecret({ mount, path, may, onDone }: SecretProps & { readonly onDone: () => void }) {
   const go = useGo();
   const isV2 = mount.version === 2;
   return (

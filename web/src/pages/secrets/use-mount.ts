@@ -2,7 +2,7 @@ import { sysAuth } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMount, sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { sysMounts } from '@holdfast/api/endpoints/sys-mounts';
 import { reaches } from '../../api/reach.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { type Mount, parseMount, parseMounts } from './mounts.ts';
@@ -15,11 +15,7 @@ export function useMount(path: string): { readonly mount: Mount | undefined; rea
   const isMethod = path.startsWith('auth/');
   const table = isMethod ? sysAuth : sysMounts;
   const mayReadTable = reaches(useAcl(), { path: `sys/${table.path}`, can: 'read' });
-  const listing = useRead(
-    mayReadTable ? table : sysInternalUiMounts,
-    {},
-    { when: error instanceof ServerError && error.status === 403 },
-  );
+  const listing = useRead(mayReadTable ? table : sysInternalUiMounts, {}, { when: hasStatus(error, 403) });
   if (answer !== undefined) return { mount: parseMount(path, answer.data), error };
   const data = listing.answer?.data;
   const listed = parseMounts(mayReadTable ? data : data?.[isMethod ? 'auth' : 'secret']).find(

@@ -5,7 +5,7 @@ import { objectOf } from '@holdfast/api/values';
 import { useMemo } from 'react';
 import type { ApiResponse, Json } from '../../api/call.ts';
 import { exactData } from '../../api/exact-json.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { useRead } from '../../api/use-read.ts';
 import { type History, parseHistory } from './history.ts';
 import type { Mount } from './mounts.ts';
@@ -57,14 +57,14 @@ export function useSecret(mount: Mount, path: string, version: number, may: May)
     history,
     // A write replaces the version that was read. The history is a separate response, which may show a newer one.
     current: {
-      number: current.version ?? (isMissing(metadata.error) ? 0 : history?.current),
+      number: current.version ?? (hasStatus(metadata.error, 404) ? 0 : history?.current),
       document: current.document,
     },
     custom: history?.custom ?? shown.custom,
     loading: data.loading || metadata.loading || latest.loading,
-    error: isMissing(data.error) ? undefined : data.error,
-    missing: isMissing(data.error),
-    denied: data.error instanceof ServerError && data.error.status === 403,
+    error: hasStatus(data.error, 404) ? undefined : data.error,
+    missing: hasStatus(data.error, 404),
+    denied: hasStatus(data.error, 403),
     again: () => {
       data.again();
       metadata.again();
@@ -86,8 +86,4 @@ export function versionIn(
     created: typeof about['created_time'] === 'string' ? about['created_time'] : undefined,
     custom: parseHistory(about).custom,
   };
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof ServerError && error.status === 404;
 }

@@ -3,7 +3,7 @@ import { kvV1Secret } from '@holdfast/api/endpoints/kv-v1';
 import { kvV2Data } from '@holdfast/api/endpoints/kv-v2';
 import { call, type Json } from '../../api/call.ts';
 import { exactData } from '../../api/exact-json.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus, ServerError } from '../../api/server-error.ts';
 import { createStore, type Store } from '../../session/store.ts';
 import type { Mount } from './mounts.ts';
 
@@ -18,7 +18,7 @@ export async function storedV1(mount: Mount, path: string): Promise<Json | undef
   try {
     return exactData(await call(kvV1Secret, 'read', { path }, { mount: mount.path }));
   } catch (error) {
-    if (error instanceof ServerError && error.status === 404) return undefined;
+    if (hasStatus(error, 404)) return undefined;
     throw error;
   }
 }

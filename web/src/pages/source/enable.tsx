@@ -1,6 +1,6 @@
 /** Makes this cluster the warm standby of a Vault or OpenBao cluster. */
 import { sysReplicationDrSourceEnable } from '@holdfast/api/endpoints/sys-replication-source';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { refresh, warningsStore } from '../../cluster/watch.ts';
 import { Notice } from '../../components/page.tsx';
 import { FormFields } from '../../forms/form-fields.tsx';
@@ -10,10 +10,8 @@ import { RoleButton } from '../replication/role-button.tsx';
 import { pathsIn } from '../restore/report.tsx';
 import { SOURCE_FIELDS, SOURCE_LAYOUT } from './fields.ts';
 
-const ENABLE = `sys/${sysReplicationDrSourceEnable.path}`;
-
 export function EnableWarmStandby() {
-  const whyNot = useDenialReason([ENABLE]);
+  const whyNot = useDenial(`sys/${sysReplicationDrSourceEnable.path}`, 'update', 'sudo');
   const go = useGo();
   const form = useEndpointForm({
     endpoint: sysReplicationDrSourceEnable,
@@ -41,7 +39,7 @@ export function EnableWarmStandby() {
         <RoleButton
           label="Enable warm standby"
           kind="primary"
-          why={whyNot(ENABLE, 'update', 'sudo') ?? missing}
+          why={whyNot ?? missing}
           title={(here) => `Replace all data of ${here}?`}
           confirm="Enable warm standby"
           act={async () => {

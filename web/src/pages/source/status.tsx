@@ -75,7 +75,7 @@ export default function WarmStandbyDetails({ source }: SourceProps) {
             { term: 'Serves clients', value: source.serves ? 'Yes' : 'No: sealed or unreachable' },
             { term: 'Last heartbeat', value: <Ago time={dr?.last_contact ?? null} /> },
             { term: 'Raft index of the snapshot', value: numberText(snapshot?.raft_index) },
-            ...(expires === null ? [] : [{ term: 'Token expires', value: utcText(expires) }]),
+            expires !== null && { term: 'Token expires', value: utcText(expires) },
           ]}
         />
       </Card>

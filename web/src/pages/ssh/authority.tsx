@@ -2,9 +2,8 @@
 import { sshConfigIssuers, sshIssuer, sshIssuers, sshIssuersImport } from '@holdfast/api/endpoints/ssh';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
-import { useRead } from '../../api/use-read.ts';
+import { useDenial, useDenialReason } from '../../api/use-denial-reason.ts';
+import { useNames } from '../../api/use-names.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { SecretValue } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
@@ -25,20 +24,18 @@ const KEY_PAIR_FIELDS = ['private_key', 'public_key'];
 
 export default function Authority() {
   const { mount } = useRouteParams();
-  const { answer, error, loading, again } = useRead(sshIssuers, {}, { mount, operation: 'list' });
-  const isEmpty = error instanceof ServerError && error.status === 404;
-  const issuers = isEmpty ? [] : Object.entries<Json>(Object(answer?.data['key_info']));
+  const { infos, error, loading, again } = useNames(sshIssuers, {}, { mount });
   return (
     <>
       <EngineHeader mount={mount} />
-      {!isEmpty && <ErrorNotice error={error} title="The keys cannot be shown" />}
-      {issuers.map(([id, facts]) => (
+      <ErrorNotice error={error} title="The keys cannot be shown" />
+      {[...infos].map(([id, facts]) => (
         <Issuer key={id} mount={mount} id={id} facts={facts} onChange={again} />
       ))}
       {loading ? (
         <Loading what="Loading the keys" />
       ) : (
-        <NewIssuer key={issuers.length} mount={mount} onChange={again} />
+        <NewIssuer key={infos.size} mount={mount} onChange={again} />
       )}
     </>
   );
@@ -85,8 +82,7 @@ function Issuer({ mount, id, facts, onChange }: Changing & { readonly id: string
 
 function NewIssuer({ mount, onChange }: Changing) {
   const [source, setSource] = useState('new');
-  const path = `${mount}issuers/import`;
-  const whyNot = useDenialReason([path]);
+  const whyNot = useDenial(`${mount}issuers/import`, 'update');
   return (
     <Card title="Add a key">
       <RadioCards label="Key source" value={source} onChange={setSource} options={SOURCES} />
@@ -100,7 +96,7 @@ function NewIssuer({ mount, onChange }: Changing) {
         required={KEY_PAIR_FIELDS}
         labels={{ issuer_name: 'Name' }}
         submit="Add key"
-        why={whyNot(path, 'update')}
+        why={whyNot}
         onDone={onChange}
       />
     </Card>

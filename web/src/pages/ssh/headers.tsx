@@ -1,11 +1,10 @@
 /** The titles and tabs of the pages of an SSH engine and of its roles. */
 import { listing } from '../../api/reach.ts';
-import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { type Tab, TabbedHeader } from '../../components/page.tsx';
 import { sshRoleRoute, sshRoute } from '../../route-paths.ts';
 import { areasOf, sshRolesOf } from '../secrets/collections.ts';
-import { SettingsLink } from '../secrets/settings-link.tsx';
-
-const SECRETS = { to: '/secrets', label: 'Secrets' };
+import { mountCrumbs } from '../secrets/crumbs.ts';
+import { MountHeader } from '../secrets/mount-header.tsx';
 
 export function EngineHeader({ mount }: { readonly mount: string }) {
   const tabs: readonly Tab[] = [
@@ -13,17 +12,9 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
     { to: `${sshRoute(mount)}/authority`, label: 'CA keys', needs: listing(`${mount}issuers/`) },
   ];
   return (
-    <>
-      <PageHeader
-        title={mount}
-        part={useOpenTab(tabs)}
-        crumbs={[SECRETS]}
-        actions={<SettingsLink mount={mount} />}
-      >
-        Issues certificates and one-time passwords for SSH logins.
-      </PageHeader>
-      <Tabs label={`Parts of ${mount}`} tabs={tabs} />
-    </>
+    <MountHeader mount={mount} tabs={tabs}>
+      Issues certificates and one-time passwords for SSH logins.
+    </MountHeader>
   );
 }
 
@@ -38,13 +29,11 @@ export function RoleHeader({ mount, name }: { readonly mount: string; readonly n
     { to: `${route}/settings`, label: 'Settings', needs: [{ path: `${mount}roles/${name}`, can: 'read' }] },
   ];
   return (
-    <>
-      <PageHeader
-        title={name}
-        part={useOpenTab(tabs)}
-        crumbs={[SECRETS, { to: sshRoute(mount), label: mount }]}
-      />
-      <Tabs label={`Parts of ${name}`} tabs={tabs} />
-    </>
+    <TabbedHeader
+      title={name}
+      label={`Parts of ${name}`}
+      tabs={tabs}
+      crumbs={mountCrumbs(mount, sshRoute(mount))}
+    />
   );
 }

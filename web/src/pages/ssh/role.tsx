@@ -5,7 +5,6 @@ import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionsCard } from '../../components/action-row.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
-import { useGo } from '../../leaving/use-go.ts';
 import { sshRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { SettingsCard } from '../secrets/settings-card.tsx';
@@ -14,7 +13,6 @@ import { roleForm } from './role-form.ts';
 
 export default function Role() {
   const { mount, name: role } = useRouteParams();
-  const go = useGo();
   const path = `${mount}roles/${role}`;
   const whyNot = useDenialReason([path]);
   return (
@@ -39,10 +37,8 @@ export default function Role() {
           name={role}
           text="The role issues no more credentials."
           why={whyNot(path, 'delete')}
-          act={async () => {
-            await call(sshRole, 'delete', { role }, { mount });
-            go(sshRoute(mount));
-          }}
+          act={() => call(sshRole, 'delete', { role }, { mount })}
+          leavesTo={sshRoute(mount)}
         >
           Its certificates and passwords stay valid until they expire.
         </DeleteAction>

@@ -5,7 +5,7 @@
  */
 import { databaseConnection, databaseCreds, databaseRole } from '@holdfast/api/endpoints/database';
 import { type ApiResponse, call } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { databaseRoute, leasesRoute, segmentInUrl } from '../../route-paths.ts';
 import { allowedRolesOf, withRole } from '../database/allowed-roles.ts';
 import { familyOf } from '../database/families.ts';
@@ -96,7 +96,7 @@ function planOf(values: DatabaseValues): Plan<ApiResponse> {
           (error: unknown) => {
             // Only a 404 means that no roles are allowed yet. After a 403, the write would drop the connection's other allowed
             // roles.
-            if (error instanceof ServerError && error.status === 404) return [];
+            if (hasStatus(error, 404)) return [];
             throw error;
           },
         );

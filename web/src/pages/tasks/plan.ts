@@ -7,7 +7,7 @@ import { sysAuthMount } from '@holdfast/api/endpoints/sys-auth';
 import { sysInternalUiMounts } from '@holdfast/api/endpoints/sys-internal';
 import { sysMount } from '@holdfast/api/endpoints/sys-mounts';
 import { type ApiResponse, call, type Json } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { type Mount, parseMounts } from '../secrets/mounts.ts';
 
 export type Mounts = { readonly secret: readonly Mount[]; readonly auth: readonly Mount[] };
@@ -75,8 +75,8 @@ export async function presenceOf(
   try {
     return counts((await reading).data) ? 'present' : 'absent';
   } catch (error) {
-    if (error instanceof ServerError && error.status === 404) return 'absent';
-    if (error instanceof ServerError && error.status === 403) return 'unknown';
+    if (hasStatus(error, 404)) return 'absent';
+    if (hasStatus(error, 403)) return 'unknown';
     throw error;
   }
 }

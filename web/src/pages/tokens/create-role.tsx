@@ -1,7 +1,6 @@
 import { tokenRole } from '@holdfast/api/endpoints/auth-token';
-import { call } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { itemExists } from '../../api/item-exists.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { Card, PageHeader } from '../../components/page.tsx';
@@ -16,8 +15,7 @@ export default function CreateRole() {
   const go = useGo();
   const typed = useDraft('name', '');
   const name = typed.value.trim();
-  const request = `auth/token/roles/${name}`;
-  const whyNot = useDenialReason(name === '' ? [] : [request]);
+  const whyNot = useDenial(name === '' ? undefined : `auth/token/roles/${name}`, 'update');
   const form = useEndpointForm({
     endpoint: tokenRole,
     operation: 'update',
@@ -39,9 +37,9 @@ export default function CreateRole() {
           labels={ROLE_LABELS}
           more={ROLE_MORE}
           submit="Create role"
-          why={name === '' ? 'Enter a name.' : whyNot(request, 'update')}
+          why={name === '' ? 'Enter a name.' : whyNot}
           before={async () => {
-            if (await roleExists(name))
+            if (await itemExists(tokenRole, { role_name: name }))
               throw new Error(`A role named "${name}" already exists. Open it to edit it.`);
           }}
           onDone={() => go(roleRoute(name))}
@@ -52,15 +50,4 @@ export default function CreateRole() {
       </Card>
     </>
   );
-}
-
-/** A write would change a role that is there already. */
-async function roleExists(name: string): Promise<boolean> {
-  try {
-    await call(tokenRole, 'read', { role_name: name });
-    return true;
-  } catch (error) {
-    if (error instanceof ServerError && (error.status === 404 || error.status === 403)) return false;
-    throw error;
-  }
 }

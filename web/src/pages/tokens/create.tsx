@@ -13,7 +13,7 @@ import { isDenied } from '../../api/denied.ts';
 import { grantedNames, isPattern, patternText, usesOf } from '../../api/granted-names.ts';
 import { reaches } from '../../api/reach.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { useNames } from '../../api/use-names.ts';
 import { AfterAcl } from '../../components/after-acl.tsx';
 import { Button, ButtonLink } from '../../components/button.tsx';
@@ -78,8 +78,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }
   });
   const { role, type, orphan } = kind.value;
   const endpoint = role !== '' ? tokenCreateWithRole : orphan ? tokenCreateOrphan : tokenCreate;
-  const request = `auth/token/${endpoint.path.replace('{role_name}', role)}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`auth/token/${endpoint.path.replace('{role_name}', role)}`, 'update');
   const { session } = useSession();
   const [agreed, setAgreed] = useState(false);
   const form = useEndpointForm({
@@ -128,9 +127,7 @@ function NewToken({ onDone }: { readonly onDone: (answer: ApiResponse) => void }
         submit={risk === 'asked' ? 'Create root token' : 'Create token'}
         danger={risk === 'asked'}
         why={
-          (needsRole && role === ''
-            ? 'Your token can create tokens only with a role.'
-            : whyNot(request, 'update')) ??
+          (needsRole && role === '' ? 'Your token can create tokens only with a role.' : whyNot) ??
           (risk === 'unasked'
             ? 'Enter a policy. Without one it would be a root token, like yours.'
             : risk === 'asked' && !agreed

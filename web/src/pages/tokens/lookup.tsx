@@ -6,6 +6,7 @@ import { Button } from '../../components/button.tsx';
 import { RadioCards, TextField, TokenField } from '../../components/field.tsx';
 import { Card, ErrorNotice, Notice } from '../../components/page.tsx';
 import { tokenText } from '../../components/pasted.ts';
+import { useSending } from '../../components/use-sending.ts';
 import { parseToken, type TokenFacts } from './facts.ts';
 import { TokenTabs } from './tabs.tsx';
 import { TokenCards } from './token-facts.tsx';
@@ -17,25 +18,21 @@ export default function LookUp() {
   const [typed, setTyped] = useState('');
   const [found, setFound] = useState<TokenFacts>();
   const [revoked, setRevoked] = useState(false);
-  const [error, setError] = useState<unknown>();
-  const [busy, setBusy] = useState(false);
+  const { busy, failure, send } = useSending();
   const why = by !== 'self' && typed === '' ? `Enter the ${by}.` : undefined;
-  const runLookup = async (): Promise<void> => {
-    setBusy(true);
-    setError(undefined);
-    setRevoked(false);
-    try {
-      setFound(parseToken((await lookUp(by, typed)).data));
-    } catch (failure) {
-      setFound(undefined);
-      setError(failure);
-    } finally {
-      setBusy(false);
-    }
-  };
+  const runLookup = () =>
+    send(async () => {
+      setRevoked(false);
+      try {
+        setFound(parseToken((await lookUp(by, typed)).data));
+      } catch (error) {
+        setFound(undefined);
+        throw error;
+      }
+    });
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (!busy && why === undefined) void runLookup();
+    if (why === undefined) void runLookup();
   };
   // Typing clears the result. Its buttons act on the old token, so it must not stay below a different one.
   const retype = (text: string): void => {
@@ -69,7 +66,7 @@ export default function LookUp() {
           {by === 'accessor' && (
             <TextField label="Accessor" value={typed} onChange={(text) => retype(tokenText(text))} />
           )}
-          <ErrorNotice error={error} title="It cannot be looked up" />
+          <ErrorNotice error={failure} title="It cannot be looked up" />
           <div className="form-actions">
             <Button type="submit" kind="primary" busy={busy} why={why}>
               Look up

@@ -10,9 +10,7 @@ import { CommandBox } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { namespaceFlag } from '../../components/namespace-flag.ts';
 import { Card, ErrorNotice, Loading, PageHeader } from '../../components/page.tsx';
-import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
-import { useGo } from '../../leaving/use-go.ts';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { namespaceStore } from '../../session/namespace.ts';
 import { useRouteParams } from '../../use-route-params.ts';
 import { ROLE_FIELDS, ROLE_LABELS, ROLE_MORE } from './role-fields.ts';
@@ -45,7 +43,6 @@ function RoleDetails({
   readonly data: Json;
   readonly onSaved: () => void;
 }) {
-  const go = useGo();
   const request = `auth/token/roles/${name}`;
   const whyNot = useDenialReason([request]);
   return (
@@ -56,7 +53,7 @@ function RoleDetails({
           command={`holdfast token create ${namespaceFlag(namespaceStore.get())}-role=${shellWord(name)}`}
         />
       </Card>
-      <SummaryCard
+      <EndpointCard
         endpoint={tokenRole}
         data={data}
         fields={ROLE_FIELDS}
@@ -64,30 +61,16 @@ function RoleDetails({
         why={whyNot(request, 'update')}
         savedText="Saved. It applies to tokens created from now on."
         onSaved={onSaved}
-      >
-        {(editing, initial) => (
-          <EndpointForm
-            {...editing}
-            endpoint={tokenRole}
-            operation="update"
-            fields={ROLE_FIELDS}
-            initial={initial}
-            values={{ role_name: name }}
-            labels={ROLE_LABELS}
-            more={ROLE_MORE}
-          />
-        )}
-      </SummaryCard>
+        form={() => ({ values: { role_name: name }, more: ROLE_MORE })}
+      />
       <ActionsCard title="Role actions">
         <DeleteAction
           what="role"
           name={name}
           text="Its tokens stay valid, but cannot be renewed."
           why={whyNot(request, 'delete')}
-          act={async () => {
-            await call(tokenRole, 'delete', { role_name: name });
-            go('/tokens/roles');
-          }}
+          act={() => call(tokenRole, 'delete', { role_name: name })}
+          leavesTo="/tokens/roles"
         >
           No more tokens can be created with <strong>{name}</strong>.
         </DeleteAction>

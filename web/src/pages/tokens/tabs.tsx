@@ -1,6 +1,6 @@
 /** The frame of the pages about tokens. */
 import type { ReactNode } from 'react';
-import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { type Tab, TabbedHeader } from '../../components/page.tsx';
 import { TOKEN_AREAS } from '../../navigation.ts';
 
 const TABS: readonly Tab[] = [
@@ -11,14 +11,12 @@ const TABS: readonly Tab[] = [
 ];
 
 export function TokenTabs({ children }: { readonly children: ReactNode }) {
-  const part = useOpenTab(TABS);
   return (
     <>
-      <PageHeader title="Tokens" part={part}>
+      <TabbedHeader title="Tokens" tabs={TABS}>
         Every request needs a token. A token expires at the end of its TTL unless it is renewed, and its child
         tokens are revoked with it.
-      </PageHeader>
-      <Tabs label="Tokens" tabs={TABS} />
+      </TabbedHeader>
       {children}
     </>
   );

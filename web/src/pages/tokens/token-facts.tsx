@@ -1,33 +1,31 @@
 /** A token as a lookup shows it, and what can be done with it by its accessor. */
 import '../../components/daily.css';
 import { tokenRenewAccessor, tokenRevokeAccessor } from '@holdfast/api/endpoints/auth-token';
-import { useState } from 'react';
 import { Link } from 'wouter';
-import { type ApiResponse, call } from '../../api/call.ts';
+import { call } from '../../api/call.ts';
 import { useDenialReason } from '../../api/use-denial-reason.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
-import { TextField } from '../../components/field.tsx';
-import { Card, Notice, type Row, Rows, Tag, Warnings } from '../../components/page.tsx';
+import { Card, type Row, Rows, Tag } from '../../components/page.tsx';
 import { durationText, numberText, utcText } from '../../components/time.ts';
 import { policyRoute } from '../../route-paths.ts';
+import { LeaseActions } from '../leases/lease-actions.tsx';
 import type { TokenFacts } from './facts.ts';
 
-export function TokenCards({
-  token,
-  onChange,
-  onRevoked,
-}: {
+type Props = {
   readonly token: TokenFacts;
   readonly onChange: () => void;
   readonly onRevoked: () => void;
-}) {
+};
+
+export function TokenCards(props: Props) {
+  const { token } = props;
   return (
     <>
       <Card title="Token" actions={<Tag tone="info">{token.type}</Tag>}>
         <Rows rows={rowsOf(token)} />
       </Card>
-      {token.accessor !== '' && <Actions token={token} onChange={onChange} onRevoked={onRevoked} />}
+      {token.accessor !== '' && <Actions {...props} />}
     </>
   );
 }
@@ -64,66 +62,33 @@ function rowsOf(token: TokenFacts): readonly Row[] {
 const RENEW = 'auth/token/renew-accessor';
 const REVOKE = 'auth/token/revoke-accessor';
 
-function Actions({
-  token,
-  onChange,
-  onRevoked,
-}: {
-  readonly token: TokenFacts;
-  readonly onChange: () => void;
-  readonly onRevoked: () => void;
-}) {
+function Actions({ token, onChange, onRevoked }: Props) {
   const whyNot = useDenialReason([RENEW, REVOKE]);
-  const [increment, setIncrement] = useState('');
-  const [renewed, setRenewed] = useState<ApiResponse>();
   const { accessor } = token;
-  const typed = accessor.slice(0, 6);
   return (
-    <Card title="Token actions">
-      {renewed !== undefined && <Notice tone="success" live title="Renewed" />}
-      <Warnings lines={renewed?.warnings ?? []} />
-      <div className="actions-list">
-        <ActionRow title="Renew" text="Extends its TTL, up to the maximum.">
-          <ActionButton
-            label="Renew token"
-            why={token.renewable ? whyNot(RENEW, 'update') : 'This token is not renewable.'}
-            title="Renew the token?"
-            confirm="Renew"
-            act={async () => {
-              const asked = increment.trim() === '' ? {} : { increment: increment.trim() };
-              setRenewed(await call(tokenRenewAccessor, 'update', { accessor, ...asked }));
-              onChange();
-            }}
-          >
-            <TextField
-              label="Increment"
-              optional
-              value={increment}
-              onChange={setIncrement}
-              help="From now, for example 8h. The default is its original TTL."
-            />
-          </ActionButton>
-        </ActionRow>
-        <ActionRow title="Revoke" text="Revokes it immediately, with all its child tokens and their leases.">
-          <ActionButton
-            label="Revoke token"
-            danger
-            why={whyNot(REVOKE, 'update')}
-            title="Revoke the token?"
-            confirm="Revoke"
-            typed={typed}
-            act={async () => {
-              await call(tokenRevokeAccessor, 'update', { accessor });
-              onRevoked();
-            }}
-          >
-            <p>
-              The token of <strong>{token.displayName}</strong> with accessor <code>{accessor}</code> is
-              revoked immediately.
-            </p>
-          </ActionButton>
-        </ActionRow>
-      </div>
-    </Card>
+    <LeaseActions
+      what="token"
+      isRenewable={token.renewable}
+      why={whyNot(RENEW, 'update')}
+      renew={(asked) => call(tokenRenewAccessor, 'update', { accessor, ...asked })}
+      onRenewed={onChange}
+    >
+      <ActionRow title="Revoke" text="Revokes it immediately, with all its child tokens and their leases.">
+        <ActionButton
+          label="Revoke token"
+          danger
+          why={whyNot(REVOKE, 'update')}
+          title="Revoke the token?"
+          confirm="Revoke"
+          typed={accessor.slice(0, 6)}
+          act={() => call(tokenRevokeAccessor, 'update', { accessor }).then(onRevoked)}
+        >
+          <p>
+            The token of <strong>{token.displayName}</strong> with accessor <code>{accessor}</code> is revoked
+            immediately.
+          </p>
+        </ActionButton>
+      </ActionRow>
+    </LeaseActions>
   );
 }

@@ -1,6 +1,6 @@
 /** The frame of the response wrapping tools. */
 import type { ReactNode } from 'react';
-import { PageHeader, type Tab, Tabs, useOpenTab } from '../../components/page.tsx';
+import { type Tab, TabbedHeader } from '../../components/page.tsx';
 
 const TABS: readonly Tab[] = [
   { to: '/tools/wrap', label: 'Wrap', needs: [{ path: 'sys/wrapping/wrap' }] },
@@ -12,10 +12,9 @@ const TABS: readonly Tab[] = [
 export function WrappingLayout({ children }: { readonly children: ReactNode }) {
   return (
     <>
-      <PageHeader title="Response wrapping" part={useOpenTab(TABS)}>
+      <TabbedHeader title="Response wrapping" tabs={TABS}>
         Hand over a secret as a single-use token. If somebody else unwraps it first, the recipient notices.
-      </PageHeader>
-      <Tabs label="Response wrapping" tabs={TABS} />
+      </TabbedHeader>
       {children}
     </>
   );

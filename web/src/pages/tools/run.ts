@@ -2,7 +2,7 @@
 import { tokenLookupSelf } from '@holdfast/api/endpoints/auth-token';
 import { sysInternalUiMount } from '@holdfast/api/endpoints/sys-internal';
 import { call, callPath } from '../../api/call.ts';
-import { ServerError } from '../../api/server-error.ts';
+import { hasStatus } from '../../api/server-error.ts';
 import { text } from '../../cluster/json-fields.ts';
 import { currentToken } from '../../session/session.ts';
 import { parseMount } from '../secrets/mounts.ts';
@@ -24,8 +24,7 @@ export async function run(command: ApiCommand): Promise<Outcome> {
   } catch (error) {
     // The request carries an explicit token, so a 403 does not end the session: it may be about a token in the body. Look the
     // session's token up, which ends the session if it is invalid.
-    if (error instanceof ServerError && error.status === 403)
-      await Promise.allSettled([call(tokenLookupSelf, 'read')]);
+    if (hasStatus(error, 403)) await Promise.allSettled([call(tokenLookupSelf, 'read')]);
     throw error;
   }
 }

@@ -2,7 +2,7 @@
 import { sysWrappingWrap } from '@holdfast/api/endpoints/sys-wrapping';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { TextField } from '../../components/field.tsx';
 import { Card } from '../../components/page.tsx';
 import { useDraft } from '../../leaving/use-draft.ts';
@@ -10,8 +10,6 @@ import { SecretForm } from '../secrets/secret-form.tsx';
 import { isWrapTtl } from './command.ts';
 import { WrappingLayout } from './layout.tsx';
 import { Wrapped } from './wrapped.tsx';
-
-const WRAP = 'sys/wrapping/wrap';
 
 export default function Wrap() {
   const [info, setInfo] = useState<Json>();
@@ -27,7 +25,7 @@ export default function Wrap() {
 }
 
 function WrapForm({ onDone }: { readonly onDone: (info: Json | undefined) => void }) {
-  const whyNot = useDenialReason([WRAP]);
+  const whyNot = useDenial('sys/wrapping/wrap', 'update');
   const ttl = useDraft('ttl', '30m');
   const wrapTtl = ttl.value.trim();
   const wrong = isWrapTtl(wrapTtl) ? undefined : 'Enter a duration, such as 30m or 24h.';
@@ -42,7 +40,7 @@ function WrapForm({ onDone }: { readonly onDone: (info: Json | undefined) => voi
       <SecretForm
         initial={{}}
         submit="Wrap"
-        why={whyNot(WRAP, 'update') ?? (wrong && 'Correct the TTL first.')}
+        why={whyNot ?? (wrong && 'Correct the TTL first.')}
         cancel={null}
         act={wrap}
       >

@@ -12,6 +12,7 @@ import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { totpKeyRoute, totpRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 
 const SOURCES = [
   {
@@ -38,13 +39,7 @@ export default function CreateKey() {
   const open = ({ name }: GeneratedKey) => go(totpKeyRoute(mount, name));
   return (
     <>
-      <PageHeader
-        title="Create a key"
-        crumbs={[
-          { to: '/secrets', label: 'Secrets' },
-          { to: totpRoute(mount), label: mount },
-        ]}
-      />
+      <PageHeader title="Create a key" crumbs={mountCrumbs(mount, totpRoute(mount))} />
       {generated === undefined ? (
         <NewKey mount={mount} onDone={(key) => (key.data['url'] ? setGenerated(key) : open(key))} />
       ) : (

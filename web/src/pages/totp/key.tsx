@@ -14,9 +14,9 @@ import { Card, ErrorNotice, Notice, PageHeader, Rows } from '../../components/pa
 import { useNow } from '../../components/use-now.ts';
 import { EndpointForm } from '../../forms/endpoint-form.tsx';
 import { fieldLabel } from '../../forms/labels.ts';
-import { useGo } from '../../leaving/use-go.ts';
 import { totpRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 
 type Named = { readonly mount: string; readonly name: string };
 
@@ -30,7 +30,6 @@ export default function KeyPage() {
 }
 
 function Key({ mount, name }: Named) {
-  const go = useGo();
   const { answer, error } = useRead(totpKey, { name }, { mount });
   const whyNot = useDenialReason([`${mount}keys/${name}`, `${mount}code/${name}`]);
   const mayValidate = reaches(useAcl(), { path: `${mount}code/${name}`, can: 'update' });
@@ -38,13 +37,7 @@ function Key({ mount, name }: Named) {
   const [isShown, setShown] = useState(false);
   return (
     <>
-      <PageHeader
-        title={name}
-        crumbs={[
-          { to: '/secrets', label: 'Secrets' },
-          { to: totpRoute(mount), label: mount },
-        ]}
-      />
+      <PageHeader title={name} crumbs={mountCrumbs(mount, totpRoute(mount))} />
       <Card
         title="Current code"
         actions={
@@ -77,10 +70,8 @@ function Key({ mount, name }: Named) {
               name={name}
               text="The server no longer generates or validates its codes."
               why={whyNot(`${mount}keys/${name}`, 'delete')}
-              act={async () => {
-                await call(totpKey, 'delete', { name }, { mount });
-                go(totpRoute(mount));
-              }}
+              act={() => call(totpKey, 'delete', { name }, { mount })}
+              leavesTo={totpRoute(mount)}
             >
               An account that asks for these codes needs another second factor first.
             </DeleteAction>

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { type ApiResponse, call, type Json } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { SecretValue } from '../../components/copy.tsx';
 import { CheckboxField, SelectField, TextField } from '../../components/field.tsx';
 import { Form } from '../../components/form.tsx';
@@ -37,8 +37,7 @@ export function ActionForm({
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({});
   const [isBase64, setBase64] = useState(false);
   const [answer, setAnswer] = useState<ApiResponse>();
-  const request = requestOf(action, mount, name, variant);
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(requestOf(action, mount, name, variant), 'update');
   const dataFields = [...action.data, ...(isDerived ? ['context'] : [])];
   const needed = [...action.needed, ...(isDerived === true ? ['context'] : [])];
   const isEmpty = (field: string): boolean => (texts[field] ?? typed[field] ?? '') === '';
@@ -68,7 +67,7 @@ export function ActionForm({
         submit={action.order ?? action.label}
         failed={name === undefined ? 'The operation failed' : 'The key operation failed'}
         why={
-          whyNot(request, 'update') ??
+          whyNot ??
           (missing === undefined
             ? undefined
             : `Enter the ${missing === 'input' ? 'data' : fieldLabel(missing).toLowerCase()}.`)

@@ -9,6 +9,7 @@ import { bindField, useDraft } from '../../leaving/use-draft.ts';
 import { useGo } from '../../leaving/use-go.ts';
 import { keyRoute, transitRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 
 const MORE = ['derived', 'convergent_encryption', 'exportable', 'allow_plaintext_backup', 'key_size'];
 
@@ -39,13 +40,7 @@ export default function CreateKey() {
   };
   return (
     <>
-      <PageHeader
-        title="Create a key"
-        crumbs={[
-          { to: '/secrets', label: 'Secrets' },
-          { to: transitRoute(mount), label: mount },
-        ]}
-      />
+      <PageHeader title="Create a key" crumbs={mountCrumbs(mount, transitRoute(mount))} />
       <Card title="New key">
         {typed.value.from === 'new' ? (
           <EndpointForm
@@ -56,9 +51,8 @@ export default function CreateKey() {
             fields={['type', 'auto_rotate_period', ...MORE]}
             more={MORE}
             before={async () => {
-              if (await itemExists(transitKey, { name }, { mount })) {
+              if (await itemExists(transitKey, { name }, { mount }))
                 throw new Error(`A key named "${name}" already exists.`);
-              }
             }}
             submit="Create key"
           />

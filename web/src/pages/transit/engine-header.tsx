@@ -1,7 +1,6 @@
-import { PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
 import { transitRoute, transitToolRoute } from '../../route-paths.ts';
 import { areasOf, transitKeysOf } from '../secrets/collections.ts';
-import { SettingsLink } from '../secrets/settings-link.tsx';
+import { MountHeader } from '../secrets/mount-header.tsx';
 import { TOOLS } from './actions.ts';
 
 export function EngineHeader({ mount }: { readonly mount: string }) {
@@ -13,18 +12,9 @@ export function EngineHeader({ mount }: { readonly mount: string }) {
       needs: [{ path: mount + name, can: 'update' as const }],
     })),
   ];
-  const part = useOpenTab(tabs);
   return (
-    <>
-      <PageHeader
-        title={mount}
-        part={part}
-        crumbs={[{ to: '/secrets', label: 'Secrets' }]}
-        actions={<SettingsLink mount={mount} config="config/keys" />}
-      >
-        Applications send data here to be encrypted or signed. The keys stay on the server.
-      </PageHeader>
-      <Tabs label={`Parts of ${mount}`} tabs={tabs} />
-    </>
+    <MountHeader mount={mount} tabs={tabs} config="config/keys">
+      Applications send data here to be encrypted or signed. The keys stay on the server.
+    </MountHeader>
   );
 }

@@ -2,7 +2,7 @@
 import { transitExport } from '@holdfast/api/endpoints/transit-keys';
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial } from '../../api/use-denial-reason.ts';
 import { ActionRow } from '../../components/action-row.tsx';
 import { Button } from '../../components/button.tsx';
 import { SecretValue } from '../../components/copy.tsx';
@@ -29,8 +29,7 @@ export function ExportKey({
   const [open, setOpen] = useState(false);
   const [part, setPart] = useState<string>(parts[0]?.value ?? 'hmac-key');
   const [keys, setKeys] = useState<readonly (readonly [string, string])[]>();
-  const request = `${mount}export/${part}/${name}`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`${mount}export/${part}/${name}`, 'read');
   const close = (): void => {
     setKeys(undefined);
     setOpen(false);
@@ -39,7 +38,7 @@ export function ExportKey({
     <ActionRow title="Export" text="Shows the private key material, for use elsewhere.">
       <Button
         why={
-          whyNot(request, 'read') ??
+          whyNot ??
           (data['exportable'] === true
             ? undefined
             : 'Allow export in the settings first. That cannot be undone.')

@@ -9,7 +9,7 @@ import {
 import { useState } from 'react';
 import { call, type Json } from '../../api/call.ts';
 import { useAcl } from '../../api/use-acl.ts';
-import { useDenialReason } from '../../api/use-denial-reason.ts';
+import { useDenial, useDenialReason } from '../../api/use-denial-reason.ts';
 import { useRead } from '../../api/use-read.ts';
 import { ActionRow, ActionsCard } from '../../components/action-row.tsx';
 import { ButtonLink } from '../../components/button.tsx';
@@ -17,14 +17,13 @@ import { CopyButton, downloadText } from '../../components/copy.tsx';
 import { DeleteAction } from '../../components/delete-action.tsx';
 import { ActionButton } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
-import { Filtered } from '../../components/filtered.tsx';
-import { Card, ErrorNotice, Loading, PageHeader, Table, Tag } from '../../components/page.tsx';
+import { ItemTable } from '../../components/item-table.tsx';
+import { Card, ErrorNotice, Loading, PageHeader, Tag } from '../../components/page.tsx';
 import { durationText, utcText } from '../../components/time.ts';
-import { EndpointForm } from '../../forms/endpoint-form.tsx';
-import { SummaryCard } from '../../forms/summary-card.tsx';
-import { useGo } from '../../leaving/use-go.ts';
+import { EndpointCard } from '../../forms/summary-card.tsx';
 import { keyUseRoute, transitRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 import { actionsOf, variantsOf } from './actions.ts';
 import { ExportKey } from './export-key.tsx';
 
@@ -40,10 +39,7 @@ export default function KeyPage() {
     <>
       <PageHeader
         title={name}
-        crumbs={[
-          { to: '/secrets', label: 'Secrets' },
-          { to: transitRoute(mount), label: mount },
-        ]}
+        crumbs={mountCrumbs(mount, transitRoute(mount))}
         tags={answer !== undefined && <Tag tone="info">{String(answer.data['type'])}</Tag>}
         actions={
           first !== undefined && (
@@ -71,8 +67,7 @@ type KeyProps = {
 };
 
 function Versions({ mount, name, data, onChange }: KeyProps) {
-  const rotate = `${mount}keys/${name}/rotate`;
-  const whyNot = useDenialReason([rotate]);
+  const whyNot = useDenial(`${mount}keys/${name}/rotate`, 'update');
   const versions = versionsOf(data);
   const period = Number(data['auto_rotate_period'] ?? 0);
   return (
@@ -81,13 +76,10 @@ function Versions({ mount, name, data, onChange }: KeyProps) {
       actions={
         <ActionButton
           label="Rotate"
-          why={whyNot(rotate, 'update')}
+          why={whyNot}
           title={`Rotate ${name}?`}
           confirm="Rotate"
-          act={async () => {
-            await call(transitKeyRotate, 'update', { name }, { mount });
-            onChange();
-          }}
+          act={() => call(transitKeyRotate, 'update', { name }, { mount }).then(onChange)}
         >
           <p>A new version protects new data. Older ciphertexts and signatures stay valid.</p>
         </ActionButton>
@@ -98,39 +90,32 @@ function Versions({ mount, name, data, onChange }: KeyProps) {
           ? `The key is rotated automatically when its latest version is ${durationText(period)} old.`
           : 'The key is rotated only manually.'}
       </p>
-      <Filtered label="Versions" items={versions} text={({ number }) => String(number)}>
-        {(page) => (
-          <Table label="Versions" columns={['Version', 'Created', 'Use', 'Public key']}>
-            {page.map((version) => (
-              <tr key={version.number}>
-                <td>{version.number}</td>
-                <td>{version.made === undefined ? '–' : utcText(version.made)}</td>
-                <td>
-                  <Tag tone={version.isLatest ? 'success' : 'neutral'}>
-                    {version.isLatest ? 'Protects new data' : 'Reads old data'}
-                  </Tag>
-                </td>
-                <td>
-                  {version.publicKey === '' ? (
-                    <span className="muted">–</span>
-                  ) : (
-                    <CopyButton text={version.publicKey} label="Copy" copied="Public key copied!" />
-                  )}
-                </td>
-              </tr>
-            ))}
-          </Table>
-        )}
-      </Filtered>
+      <ItemTable label="Versions" items={versions} text={({ number }) => String(number)}>
+        {(version) => ({
+          key: version.number,
+          Version: version.number,
+          Created: version.made === undefined ? '–' : utcText(version.made),
+          Use: (
+            <Tag tone={version.isLatest ? 'success' : 'neutral'}>
+              {version.isLatest ? 'Protects new data' : 'Reads old data'}
+            </Tag>
+          ),
+          'Public key':
+            version.publicKey === '' ? (
+              <span className="muted">–</span>
+            ) : (
+              <CopyButton text={version.publicKey} label="Copy" copied="Public key copied!" />
+            ),
+        })}
+      </ItemTable>
     </Card>
   );
 }
 
 function Settings({ mount, name, data, onChange }: KeyProps) {
-  const request = `${mount}keys/${name}/config`;
-  const whyNot = useDenialReason([request]);
+  const whyNot = useDenial(`${mount}keys/${name}/config`, 'update');
   return (
-    <SummaryCard
+    <EndpointCard
       endpoint={transitKeyConfig}
       data={data}
       facts={[
@@ -140,26 +125,15 @@ function Settings({ mount, name, data, onChange }: KeyProps) {
         },
         { term: 'Imported', value: data['imported_key'] === true ? 'Yes' : 'No' },
       ]}
-      why={whyNot(request, 'update')}
+      why={whyNot}
       onSaved={onChange}
-    >
-      {(editing, settled) => (
-        <EndpointForm
-          {...editing}
-          endpoint={transitKeyConfig}
-          operation="update"
-          initial={settled}
-          more={SETTINGS_MORE}
-          values={{ name }}
-          options={{ mount }}
-        />
-      )}
-    </SummaryCard>
+      mount={mount}
+      form={() => ({ values: { name }, more: SETTINGS_MORE })}
+    />
   );
 }
 
 function KeyActions({ mount, name, data, onChange }: KeyProps) {
-  const go = useGo();
   const [oldest, setOldest] = useState('');
   const paths = {
     trim: `${mount}keys/${name}/trim`,
@@ -236,10 +210,8 @@ function KeyActions({ mount, name, data, onChange }: KeyProps) {
             ? undefined
             : 'Tick “Deletion allowed” in the settings first. It protects keys that are still needed.')
         }
-        act={async () => {
-          await call(transitKey, 'delete', { name }, { mount });
-          go(transitRoute(mount));
-        }}
+        act={() => call(transitKey, 'delete', { name }, { mount })}
+        leavesTo={transitRoute(mount)}
       >
         Everything that was encrypted with <strong>{name}</strong> is permanently lost, on all clusters.
       </DeleteAction>

@@ -4,10 +4,9 @@ import { KeyRound } from 'lucide-react';
 import { creating } from '../../api/reach.ts';
 import { useNames } from '../../api/use-names.ts';
 import { ButtonLink } from '../../components/button.tsx';
-import { Card, Empty } from '../../components/page.tsx';
 import { createKeyRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
-import { CollectionList } from '../secrets/collection-list.tsx';
+import { CollectionCard } from '../secrets/collection-list.tsx';
 import { transitKeysOf } from '../secrets/collections.ts';
 import { EngineHeader } from './engine-header.tsx';
 
@@ -24,19 +23,14 @@ export default function Keys() {
   return (
     <>
       <EngineHeader mount={mount} />
-      <Card title="Keys" actions={(list.names.length > 0 || list.error !== undefined) && create}>
-        <CollectionList
-          label="Keys"
-          list={list}
-          icon={KeyRound}
-          of={transitKeysOf(mount)}
-          empty={
-            <Empty title="There are no keys yet" action={create}>
-              Give each application its own key, so that its access can be revoked separately.
-            </Empty>
-          }
-        />
-      </Card>
+      <CollectionCard
+        label="Keys"
+        list={list}
+        icon={KeyRound}
+        of={transitKeysOf(mount)}
+        create={create}
+        purpose="Give each application its own key, so that its access can be revoked separately."
+      />
     </>
   );
 }

@@ -5,9 +5,10 @@ import { isDenied } from '../../api/denied.ts';
 import { useAcl } from '../../api/use-acl.ts';
 import { useRead } from '../../api/use-read.ts';
 import { AfterAcl } from '../../components/after-acl.tsx';
-import { ErrorNotice, Loading, Notice, PageHeader, Tabs, useOpenTab } from '../../components/page.tsx';
+import { ErrorNotice, Loading, Notice, TabbedHeader } from '../../components/page.tsx';
 import { keyRoute, keyUseRoute, transitRoute } from '../../route-paths.ts';
 import { useRouteParams } from '../../use-route-params.ts';
+import { mountCrumbs } from '../secrets/crumbs.ts';
 import { ActionForm } from './action-form.tsx';
 import { ACTIONS, actionsOf, requestOf, variantsOf } from './actions.ts';
 
@@ -25,19 +26,17 @@ export default function UseKey() {
       path: requestOf(one, mount, name, variant),
     })),
   }));
-  const part = useOpenTab(tabs);
   return (
     <>
-      <PageHeader
+      <TabbedHeader
         title={`Use ${name}`}
-        part={part}
+        label="Operations"
+        tabs={tabs}
         crumbs={[
-          { to: '/secrets', label: 'Secrets' },
-          { to: transitRoute(mount), label: mount },
+          ...mountCrumbs(mount, transitRoute(mount)),
           { to: keyRoute(mount, name), label: name, needs: { path: `${mount}keys/${name}`, can: 'read' } },
         ]}
       />
-      {tabs.length > 0 && <Tabs label="Operations" tabs={tabs} />}
       {!isDenied(error) && <ErrorNotice error={error} title="This key cannot be shown" />}
       {loading && <Loading what="Loading the key" />}
       {answer !== undefined && action === undefined && (

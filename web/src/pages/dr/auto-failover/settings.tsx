@@ -2,7 +2,7 @@
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import { sysReplicationDrAutoFailover as endpoint } from '@holdfast/api/endpoints/sys-replication-auto-failover';
 import type { Json } from '../../../api/call.ts';
-import { useDenialReason } from '../../../api/use-denial-reason.ts';
+import { useDenial } from '../../../api/use-denial-reason.ts';
 import { useCluster } from '../../../cluster/use-cluster.ts';
 import { refresh } from '../../../cluster/watch.ts';
 import { RadioCards, SelectField } from '../../../components/field.tsx';
@@ -36,7 +36,7 @@ const MODES = [
 
 export function SettingsCard({ status }: { readonly status: AutoFailoverStatus }) {
   const { screen } = useCluster();
-  const whyNot = useDenialReason(screen === 'app' ? [PATH] : []);
+  const whyNot = useDenial(screen === 'app' ? PATH : undefined, 'update', 'sudo');
   const { mode, secondary, stop_reads, lossless_renewals = true } = status;
   const durations = Object.fromEntries(
     DURATIONS.map((name) => [name, status[name] === 0 ? '0' : shownDuration(status[name])]),
@@ -47,9 +47,7 @@ export function SettingsCard({ status }: { readonly status: AutoFailoverStatus }
       data={{ mode, secondary, stop_reads, lossless_renewals, ...durations }}
       fields={[]}
       facts={rowsOf(status)}
-      why={
-        screen === 'app' ? whyNot(PATH, 'update', 'sudo') : 'Log in on the primary to change the settings.'
-      }
+      why={screen === 'app' ? whyNot : 'Log in on the primary to change the settings.'}
       onSaved={() => void refresh()}
     >
       {(editing, initial) => <SettingsForm editing={editing} initial={initial} />}

@@ -6,7 +6,7 @@ import {
   sysReplicationDrAutoFailoverResume,
 } from '@holdfast/api/endpoints/sys-replication-auto-failover';
 import { call } from '../../../api/call.ts';
-import { useDenialReason } from '../../../api/use-denial-reason.ts';
+import { useDenial } from '../../../api/use-denial-reason.ts';
 import { useCluster, useUnknownSince } from '../../../cluster/use-cluster.ts';
 import { refresh } from '../../../cluster/watch.ts';
 import { ButtonLink } from '../../../components/button.tsx';
@@ -68,9 +68,8 @@ function explanation(status: AutoFailoverStatus): string {
 function useAction(
   endpoint: typeof sysReplicationDrAutoFailoverPause | typeof sysReplicationDrAutoFailoverResume,
 ) {
-  const path = `sys/${endpoint.path}`;
   return {
-    why: useDenialReason([path])(path, 'update', 'sudo'),
+    why: useDenial(`sys/${endpoint.path}`, 'update', 'sudo'),
     act: async () => {
       await call(endpoint, 'update');
       await refresh();
