@@ -5,7 +5,7 @@
 import type { Client } from './client/client.ts';
 import type { Flags, FlagValues } from './flags/flag.ts';
 import { detailedFlag, fieldFlag, formatFlag, httpFlags, sharedDrTokenFlag } from './flags/standard-flags.ts';
-import type { Host } from './host.ts';
+import type { Host, Source } from './host.ts';
 import type { Terminal } from './terminal.ts';
 
 /** Exit codes: 0 done, 1 the command line or a local file is wrong, 2 the server refused (3 for "transit import"; "operator diagnose" and "pki health-check" have their own). */
@@ -25,6 +25,8 @@ export type BaseCall = {
   /** The value of -field, '' when not given or not taken. */
   readonly field: string;
   readonly nonInteractive: boolean;
+  /** What "-" reads in K=V data. Undefined with -non-interactive. */
+  readonly stdin: Source | undefined;
   /** The client with the caller's token. Throws Failure. */
   connect(): Promise<Client>;
   /** A client without a token, unless the environment supplies one. Throws Failure. */
@@ -68,7 +70,8 @@ type Declaration<F extends Flags> = {
   readonly passthrough?: true;
   readonly wraps?: true;
   readonly flagErrorCode?: ExitCode;
-  run(call: Call<F>): Promise<ExitCode>;
+  /** Returning nothing means exit code 0. */
+  run(call: Call<F>): Promise<ExitCode> | Promise<void>;
 };
 
 /** A command with flags whose values are typed after their declaration. */
@@ -87,7 +90,7 @@ export function command<const F extends Flags = Record<never, never>>(declared: 
     wraps: declared.wraps ?? false,
     flagErrorCode: declared.flagErrorCode ?? 1,
     // The parser gives every declared flag a value of its kind; the erased type cannot say so.
-    run: (call) => declared.run(call as Call<F>),
+    run: async (call) => (await declared.run(call as Call<F>)) ?? 0,
   };
 }
 

@@ -256,6 +256,7 @@ function callOf(
   const given = flags as unknown as HttpFlags;
   const http = ignoresNamespace(found.name) ? withoutNamespace(screen, given, parsed.given) : given;
   const invocation = { program, command: found.name, given: parsed.given };
+  const nonInteractive = flags['non-interactive'] === true;
   let drToken: Promise<string> | undefined;
   return {
     host,
@@ -265,7 +266,8 @@ function callOf(
     given: parsed.given,
     flags,
     field: typeof flags['field'] === 'string' ? flags['field'] : '',
-    nonInteractive: flags['non-interactive'] === true,
+    nonInteractive,
+    stdin: nonInteractive ? undefined : host.stdin,
     async connect() {
       const client = await (await import('./client/connect.ts')).connect(host, screen, http, invocation);
       if (!takesSharedDrToken(found) || !flags['dr-token']) return client;

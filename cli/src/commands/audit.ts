@@ -5,7 +5,6 @@ import { sanitizePath, withTrailingSlash } from '../client/address.ts';
 import { parseSecret } from '../client/secret.ts';
 import { command, group } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
-import { flags } from '../flags/flag.ts';
 import { textValues } from '../input/key-values.ts';
 import { goValue } from '../output/go-format.ts';
 import { printTree } from '../output/print.ts';
@@ -37,7 +36,7 @@ Usage: {program} audit list [options]
       $ {program} audit list
       $ {program} audit list -detailed
 `,
-  flags: flags({ detailed: { kind: 'bool', usage: 'Show options and whether the device is replicated.' } }),
+  flags: { detailed: { kind: 'bool', usage: 'Show options and whether the device is replicated.' } },
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
@@ -91,7 +90,7 @@ Usage: {program} audit enable [options] TYPE [CONFIG K=V...]
 
       $ {program} audit enable file file_path=/var/log/audit.log
 `,
-  flags: flags({
+  flags: {
     description: { kind: 'string', usage: 'Description of the device.' },
     local: {
       kind: 'bool',
@@ -99,7 +98,7 @@ Usage: {program} audit enable [options] TYPE [CONFIG K=V...]
         'Mark the device as local: it is replicated to DR secondaries, but not to performance secondaries.',
     },
     path: { kind: 'string', usage: 'Path of the device. The default is its type.' },
-  }),
+  },
   async run(call) {
     const type = (call.args[0] ?? '').trim();
     if (type === '') {
@@ -109,13 +108,11 @@ Usage: {program} audit enable [options] TYPE [CONFIG K=V...]
       );
     }
     const path = withTrailingSlash(call.flags.path || type);
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const options = await textValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const options = await textValues(call.stdin, call.args.slice(1), 'Failed to parse K=V data');
     const client = await call.connect();
     const body = { type, description: call.flags.description, options, local: call.flags.local };
     await orFail('Error enabling audit device', client.request('PUT', `sys/audit/${path}`, { body }));
     call.terminal.output(`Success! Enabled the ${type} audit device at: ${path}`);
-    return 0;
   },
 });
 
@@ -135,6 +132,5 @@ Usage: {program} audit disable [options] PATH
     const client = await call.connect();
     await orFail('Error disabling audit device', client.request('DELETE', `sys/audit/${path}`));
     call.terminal.output(`Success! Disabled audit device (if it was enabled) at: ${path}`);
-    return 0;
   },
 });

@@ -12,7 +12,7 @@ import { wrap } from '../output/wrap.ts';
 import { loginMethods } from './login/methods.ts';
 import { configurationFlags, enableBody, enableFlags, tuneBody, tunedTtl } from './mounts/configuration.ts';
 import { moveMount } from './mounts/move.ts';
-import { printMounts } from './mounts/table.ts';
+import { listFlags, printMounts } from './mounts/table.ts';
 
 export const auth = group({
   name: 'auth',
@@ -41,23 +41,15 @@ Usage: {program} auth list [options]
       $ {program} auth list
       $ {program} auth list -detailed
 `,
-  flags: flags({
-    detailed: { kind: 'bool', usage: 'Show TTLs, replication, options and versions as well.' },
-  }),
+  flags: listFlags,
   output: ['format'],
-  async run(call) {
-    exactly(0, call.args);
-    return printMounts(
-      call,
-      {
-        apiPath: 'sys/auth',
-        failed: 'Error listing enabled authentications',
-        special: ['Token Type', (mount) => textOf(mapOf(mount.get('config')).get('token_type'))],
-        versions: true,
-      },
-      call.flags.detailed,
-    );
-  },
+  run: (call) =>
+    printMounts(call, {
+      apiPath: 'sys/auth',
+      failed: 'Error listing enabled authentications',
+      special: ['Token Type', (mount) => textOf(mapOf(mount.get('config')).get('token_type'))],
+      versions: true,
+    }),
 });
 
 const tokenTypeFlag = flags({
@@ -93,7 +85,6 @@ Usage: {program} auth enable [options] TYPE
     await orFail(`Error enabling ${type} auth`, client.request('POST', `sys/auth/${path}`, { body }));
     const version = given['plugin-version'] === '' ? '' : ` version ${given['plugin-version']}`;
     call.terminal.output(`Success! Enabled ${type} auth method${version} at: ${path}`);
-    return 0;
   },
 });
 
@@ -140,7 +131,6 @@ Usage: {program} auth tune [options] PATH
       client.request('POST', `sys/mounts/auth/${path}tune`, { body }),
     );
     call.terminal.output(`Success! Tuned the auth method at: ${path}`);
-    return 0;
   },
 });
 
@@ -168,10 +158,7 @@ Usage: {program} auth move [options] SOURCE DESTINATION
 
       $ {program} auth move auth/userpass/ auth/staff/
 `,
-  async run(call) {
-    exactly(2, call.args);
-    return moveMount(call, 'auth method');
-  },
+  run: (call) => moveMount(call, 'auth method'),
 });
 
 export const authDisable = command({
@@ -190,7 +177,6 @@ Usage: {program} auth disable [options] PATH
     const client = await call.connect();
     await orFail(`Error disabling auth method at ${path}`, client.request('DELETE', `sys/auth/${path}`));
     call.terminal.output(`Success! Disabled the auth method (if it existed) at: ${path}`);
-    return 0;
   },
 });
 

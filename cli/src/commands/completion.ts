@@ -23,6 +23,5 @@ Usage: {program} completion SHELL
     if (script === undefined)
       throw new Failure(1, `Unknown shell: ${shell}. Supported shells are bash, zsh and fish.`);
     call.terminal.output(script);
-    return 0;
   },
 });

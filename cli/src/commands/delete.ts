@@ -5,7 +5,7 @@ import { Failure } from '../failure.ts';
 import { confirmUnlessVault, yesFlag } from '../input/confirmation.ts';
 import { queryValues } from '../input/key-values.ts';
 import { questionBeforeDelete } from './replacements.ts';
-import { printWritten } from './write.ts';
+import { DELETING, printWritten } from './write.ts';
 
 export const deletion = command({
   name: 'delete',
@@ -31,16 +31,9 @@ Usage: {program} delete [options] PATH [K=V...]
     if (call.args.length < 1) throw new Failure(1, 'Not enough arguments (expected at least 1, got 0)');
     const client = await call.connect();
     const path = sanitizePath(call.args[0] ?? '');
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const query = await queryValues(stdin, call.args.slice(1), 'Failed to parse string list data');
+    const query = await queryValues(call.stdin, call.args.slice(1), 'Failed to parse string list data');
     const question = questionBeforeDelete(path, query);
     if (question !== undefined) await confirmUnlessVault(call, client, question);
-    return printWritten(
-      call,
-      path,
-      client.delete(path, query),
-      `Success! Data deleted (if it existed) at: ${path}`,
-      `Error deleting ${path}`,
-    );
+    return printWritten(call, path, client.delete(path, query), { texts: DELETING });
   },
 });

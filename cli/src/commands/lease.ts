@@ -3,7 +3,6 @@
 import { exactly } from '../arguments.ts';
 import { command, group } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
-import { flags } from '../flags/flag.ts';
 import { confirmUnlessVault, yesFlag } from '../input/confirmation.ts';
 import { printBodyWarnings, printSecret } from '../output/print.ts';
 import { wrap } from '../output/wrap.ts';
@@ -60,12 +59,12 @@ Usage: {program} lease renew [options] ID
 
       $ {program} lease renew database/creds/readonly/2f6a614c...
 `,
-  flags: flags({
+  flags: {
     increment: {
       kind: 'duration',
       usage: 'Requested extension, in seconds or such as "5m". The server may grant less.',
     },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const id = leaseId(call.args, '1-2');
@@ -92,7 +91,7 @@ Usage: {program} lease revoke [options] ID
 
       $ {program} lease revoke -force -prefix consul/creds
 `,
-  flags: flags({
+  flags: {
     force: {
       kind: 'bool',
       aliases: ['f'],
@@ -102,7 +101,7 @@ Usage: {program} lease revoke [options] ID
     prefix: { kind: 'bool', usage: 'Treat ID as a prefix and revoke all leases under it.' },
     sync: { kind: 'bool', usage: 'Wait for the revocation. A failed revocation is not retried.' },
     ...yesFlag,
-  }),
+  },
   async run(call) {
     const { force, prefix, sync } = call.flags;
     const id = exactly(1, call.args).trim();
@@ -134,6 +133,5 @@ Usage: {program} lease revoke [options] ID
             ? `Success! Revoked any leases with prefix: ${id}`
             : `Success! Revoked lease: ${id}`,
     );
-    return 0;
   },
 });

@@ -28,9 +28,8 @@ Usage: {program} list [options] PATH
   flags: snapshotFlag,
   output: ['detailed', 'format'],
   async run(call) {
-    exactly(1, call.args);
+    const path = sanitizePath(exactly(1, call.args));
     const client = await call.connect();
-    const path = sanitizePath(call.args[0] ?? '');
     const secret = await orFail(`Error listing ${path}`, client.list(path, snapshotQuery(call.flags)));
     return printListed(call, path, secret);
   },
@@ -72,11 +71,8 @@ Usage: {program} scan [options] PATH
   async run(call) {
     const path = sanitizePath(exactly(1, call.args));
     const client = await call.connect();
-    return printListed(
-      call,
-      path,
-      await orFail(`Error scanning ${path}`, client.scan(path, scanQuery(call.flags))),
-    );
+    const secret = await orFail(`Error scanning ${path}`, client.scan(path, scanQuery(call.flags)));
+    return printListed(call, path, secret);
   },
 });
 

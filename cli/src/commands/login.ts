@@ -113,8 +113,8 @@ async function authenticate(method: LoginMethod, request: LoginRequest): Promise
 async function configuration(call: LoginCall, type: string): Promise<ReadonlyMap<string, string>> {
   const [first, ...rest] = call.args;
   const isToken = type === 'token' && first !== undefined && !first.includes('=');
-  const stdin = call.nonInteractive ? undefined : call.host.stdin;
-  return textValues(stdin, isToken ? [`token=${first}`, ...rest] : call.args, 'Error parsing configuration');
+  const pairs = isToken ? [`token=${first}`, ...rest] : call.args;
+  return textValues(call.stdin, pairs, 'Error parsing configuration');
 }
 
 /** Unwraps, stores and prints the token of a login. */

@@ -120,12 +120,10 @@ Usage: {program} namespace patch [options] PATH
 `,
   flags: {
     ...metadataFlag,
-    ...flags({
-      'remove-custom-metadata': {
-        kind: 'list',
-        usage: 'Key to remove from the custom metadata; may be given several times.',
-      },
-    }),
+    'remove-custom-metadata': {
+      kind: 'list',
+      usage: 'Key to remove from the custom metadata; may be given several times.',
+    },
   },
   output: ['field', 'format'],
   async run(call) {
@@ -258,24 +256,22 @@ Usage: {program} namespace unlock [options] [PATH]
 
       $ {program} namespace unlock -unlock-key=- engineering/payments < key.txt
 `,
-  flags: flags({
+  flags: {
     'unlock-key': {
       kind: 'string',
       usage: 'The unlock key. "-" reads it from stdin, and "@FILE" from a file.',
     },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const path = descendantPath(call.args);
     const given = call.flags['unlock-key'];
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
     const body = await textValues(
-      stdin,
+      call.stdin,
       given === '' ? [] : [`unlock_key=${given}`],
       'Error reading the unlock key',
     );
     const client = await call.connect();
     await orFail('Error unlocking namespace', client.write(`sys/namespaces/api-lock/unlock/${path}`, body));
-    return 0;
   },
 });

@@ -33,15 +33,15 @@ function pluginType(given: string, context: string = ''): string {
 }
 
 /** Parses the arguments TYPE and NAME, and returns them with the plugin's catalog path. */
-function namedPlugin(args: readonly string[]): {
-  readonly type: string;
-  readonly name: string;
-  readonly path: string;
-} {
+function namedPlugin(args: readonly string[]): Readonly<Record<'type' | 'name' | 'path', string>> {
   const [first, second] = exactly(2, args);
   const [type, name] = [pluginType(first.trim()), second.trim()];
   return { type, name, path: `sys/plugins/catalog/${type}/${name}` };
 }
+
+const versionFlag = flags({
+  version: { kind: 'string', usage: 'Version of the plugin. The default is the unversioned entry.' },
+});
 
 export const pluginList = command({
   name: 'plugin list',
@@ -55,7 +55,7 @@ Usage: {program} plugin list [options] [TYPE]
       $ {program} plugin list
       $ {program} plugin list auth
 `,
-  flags: flags({ detailed: { kind: 'bool', usage: 'Show the deprecation status of each plugin.' } }),
+  flags: { detailed: { kind: 'bool', usage: 'Show the deprecation status of each plugin.' } },
   output: ['format'],
   async run(call) {
     const type = atMostOne(call.args, '0 or 1');
@@ -73,22 +73,19 @@ Usage: {program} plugin list [options] [TYPE]
         new Map(kept.map(([name, value]) => [name === 'detailed' ? 'details' : name, value])),
       );
     }
-    const detailed = data.get('detailed');
-    const plugins = (isList(detailed) ? detailed : [])
+    const listed = data.get('detailed');
+    const plugins = (isList(listed) ? listed : [])
       .filter(isMap)
       .filter((one) => type === '' || one.get('type') === type);
-    const full = call.flags.detailed;
-    const header = full
-      ? ['Name', 'Type', 'Version', 'Deprecation Status']
-      : type === ''
-        ? ['Name', 'Type', 'Version']
-        : ['Name', 'Version'];
-    const rows = plugins.map((one) => {
-      const [name, kind, version] = ['name', 'type', 'version'].map((field) => textOf(one.get(field)));
-      if (full) return [name ?? '', kind ?? '', version ?? '', textOf(one.get('deprecation_status'))];
-      return type === '' ? [name ?? '', kind ?? '', version ?? ''] : [name ?? '', version ?? ''];
+    const { detailed } = call.flags;
+    const columns = Object.entries({
+      name: 'Name',
+      ...((detailed || type === '') && { type: 'Type' }),
+      version: 'Version',
+      ...(detailed && { deprecation_status: 'Deprecation Status' }),
     });
-    call.terminal.output(table([header, ...rows]));
+    const rows = plugins.map((one) => columns.map(([field]) => textOf(one.get(field))));
+    call.terminal.output(table([columns.map(([, title]) => title), ...rows]));
     return 0;
   },
 });
@@ -107,9 +104,7 @@ Usage: {program} plugin info [options] TYPE NAME
 
       $ {program} plugin info auth userpass
 `,
-  flags: flags({
-    version: { kind: 'string', usage: 'Version of the plugin. The default is the unversioned entry.' },
-  }),
+  flags: versionFlag,
   output: ['format', 'field'],
   async run(call) {
     const { name, path } = namedPlugin(call.args);
@@ -137,7 +132,7 @@ Usage: {program} plugin register [options] [TYPE] NAME
 
       $ {program} plugin register -sha256="$SHA256" -version=v1.0.0 secret my-plugin
 `,
-  flags: flags({
+  flags: {
     'allow-in-namespaces': {
       kind: 'bool',
       usage:
@@ -154,7 +149,7 @@ Usage: {program} plugin register [options] [TYPE] NAME
       kind: 'string',
       usage: 'Semantic version. The default is the one that the plugin reports, if any.',
     },
-  }),
+  },
   async run(call) {
     const { args, download, env, oci_image, runtime, sha256, version } = call.flags;
     if (sha256 !== '' && call.args.length > 2)
@@ -181,7 +176,6 @@ Usage: {program} plugin register [options] [TYPE] NAME
     const client = await call.connect();
     await orFail(`Error registering plugin ${name}`, client.request('PUT', path, { body }));
     call.terminal.output(`Success! Registered plugin: ${name}`);
-    return 0;
   },
 });
 
@@ -198,9 +192,7 @@ Usage: {program} plugin deregister [options] TYPE NAME
 
       $ {program} plugin deregister -version=v1.0.0 secret my-plugin
 `,
-  flags: flags({
-    version: { kind: 'string', usage: 'Version of the plugin. The default is the unversioned entry.' },
-  }),
+  flags: versionFlag,
   async run(call) {
     const { type, name, path } = namedPlugin(call.args);
     const { version } = call.flags;
@@ -237,12 +229,12 @@ Usage: {program} plugin reload [options]
 
       $ {program} plugin reload -type=secret -plugin=my-plugin
 `,
-  flags: flags({
+  flags: {
     mounts: { kind: 'list', usage: 'Mount paths, separated by commas; instead of -plugin.' },
     plugin: { kind: 'string', usage: 'Name of the plugin.' },
     scope: { kind: 'string', usage: '"global" also reloads on the other performance replication clusters.' },
     type: { kind: 'string', usage: 'Type of -plugin in the root namespace: "auth", "database" or "secret".' },
-  }),
+  },
   async run(call) {
     exactly(0, call.args);
     const { plugin, scope, type } = call.flags;
@@ -264,7 +256,6 @@ Usage: {program} plugin reload [options]
     call.terminal.output(
       scope === '' ? `Success! Reloaded ${what}` : `Success! Reloading ${what}, reload_id: ${id}`,
     );
-    return 0;
   },
 });
 

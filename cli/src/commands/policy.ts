@@ -9,7 +9,7 @@ import { Failure, orFail } from '../failure.ts';
 import { fileCause } from '../input/file-cause.ts';
 import { formatHcl, HclSyntaxError } from '../input/hcl-format.ts';
 import { BinaryInput, readTextFile } from '../input/text-file.ts';
-import { printTree } from '../output/print.ts';
+import { printResult, printTree } from '../output/print.ts';
 import { textOf } from '../output/tree.ts';
 
 export const policy = group({
@@ -65,9 +65,7 @@ Usage: {program} policy read [options] NAME
     const read = await orFail(`Error reading policy named ${name}`, client.read(`sys/policies/acl/${name}`));
     const policy = textOf(read?.data?.get('policy'));
     if (policy === '') throw new Failure(2, `No policy named: ${name}`);
-    if (call.terminal.format !== 'table') return printTree(call.terminal, { policy });
-    call.terminal.output(policy.trim());
-    return 0;
+    return printResult(call.terminal, { policy }, policy.trim());
   },
 });
 
@@ -90,7 +88,6 @@ Usage: {program} policy write [options] NAME PATH
     await orFail('Error uploading policy', client.write(`sys/policies/acl/${name}`, { policy }));
     if (given !== name) call.terminal.warn(`Policy name was converted from "${given}" to "${name}"`);
     call.terminal.output(`Success! Uploaded policy: ${name}`);
-    return 0;
   },
 });
 
@@ -120,7 +117,6 @@ Usage: {program} policy delete [options] NAME
     const client = await call.connect();
     await orFail(`Error deleting ${name}`, client.delete(`sys/policies/acl/${name}`));
     call.terminal.output(`Success! Deleted policy: ${name}`);
-    return 0;
   },
 });
 
@@ -149,7 +145,6 @@ Usage: {program} policy fmt [options] PATH
     }
     attempt('Error writing result', path, () => writeFileSync(path, formatted));
     call.terminal.output(`Success! Formatted policy: ${path}`);
-    return 0;
   },
 });
 

@@ -29,6 +29,5 @@ Usage: {program} print token
 `,
   async run(call) {
     call.terminal.output((await call.connect()).settings.token);
-    return 0;
   },
 });

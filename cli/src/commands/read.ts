@@ -34,8 +34,7 @@ Usage: {program} read [options] PATH [K=V...]
     if (call.args.length < 1) throw new Failure(1, 'Not enough arguments (expected 1, got 0)');
     const client = await call.connect();
     const path = sanitizePath(call.args[0] ?? '');
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const given = await queryValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const given = await queryValues(call.stdin, call.args.slice(1), 'Failed to parse K=V data');
     const query = { ...given, ...snapshotQuery(call.flags) };
     if (call.terminal.format === 'raw') {
       const answer = await orFail(`Error reading: ${path}`, client.request('GET', path, { query }));

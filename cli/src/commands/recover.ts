@@ -14,7 +14,6 @@ import { ApiError } from '../client/errors.ts';
 import { parseSecret } from '../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../command.ts';
 import { Failure } from '../failure.ts';
-import { flags } from '../flags/flag.ts';
 import { type ConfirmedCall, confirmUnlessVault } from '../input/confirmation.ts';
 import { deletionsOf } from './operator/dr/deleted.ts';
 import { listRecoverable, missingPath, missingTime } from './recover/guidance.ts';
@@ -66,7 +65,7 @@ Usage: {program} recover [options] PATH
 
   The exit code is 2 if an item is refused, in conflict or unrecoverable.
 `,
-  flags: flags({
+  flags: {
     ...sourceFlags,
     from: { kind: 'string', nonEmpty: true, usage: 'Path in the snapshot, if it differs from PATH.' },
     list: { kind: 'bool', usage: 'List what can be recovered, and change nothing. Takes no PATH.' },
@@ -79,7 +78,7 @@ Usage: {program} recover [options] PATH
     'revive-credentials': { kind: 'bool', usage: OVERRIDES.reviveLogins },
     'dry-run': { kind: 'bool', usage: 'Show what would be recovered, and change nothing.' },
     yes: { kind: 'bool', usage: 'Skip the confirmation after the dry run.' },
-  }),
+  },
   output: ['field', 'format'],
   async run(call) {
     const { from, yes, backup, 'dry-run': isDryRun, overwrite, 'missing-only': isMissingOnly } = call.flags;

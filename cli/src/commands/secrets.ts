@@ -4,12 +4,11 @@ import { exactly } from '../arguments.ts';
 import { sanitizePath, withTrailingSlash } from '../client/address.ts';
 import { command, group } from '../command.ts';
 import { orFail } from '../failure.ts';
-import { flags } from '../flags/flag.ts';
 import { goValue } from '../output/go-format.ts';
 import { mapOf } from '../output/tree.ts';
 import { configurationFlags, enableBody, enableFlags, tuneBody } from './mounts/configuration.ts';
 import { moveMount } from './mounts/move.ts';
-import { printMounts } from './mounts/table.ts';
+import { listFlags, printMounts } from './mounts/table.ts';
 
 export const secrets = group({
   name: 'secrets',
@@ -38,26 +37,18 @@ Usage: {program} secrets list [options]
       $ {program} secrets list
       $ {program} secrets list -detailed
 `,
-  flags: flags({
-    detailed: { kind: 'bool', usage: 'Show TTLs, replication, options and versions as well.' },
-  }),
+  flags: listFlags,
   output: ['format'],
-  async run(call) {
-    exactly(0, call.args);
-    return printMounts(
-      call,
-      {
-        apiPath: 'sys/mounts',
-        failed: 'Error listing secrets engines',
-        special: [
-          'Force No Cache',
-          (mount) => goValue(mapOf(mount.get('config')).get('force_no_cache') ?? false),
-        ],
-        versions: false,
-      },
-      call.flags.detailed,
-    );
-  },
+  run: (call) =>
+    printMounts(call, {
+      apiPath: 'sys/mounts',
+      failed: 'Error listing secrets engines',
+      special: [
+        'Force No Cache',
+        (mount) => goValue(mapOf(mount.get('config')).get('force_no_cache') ?? false),
+      ],
+      versions: false,
+    }),
 });
 
 export const secretsEnable = command({
@@ -76,12 +67,10 @@ Usage: {program} secrets enable [options] TYPE
   flags: {
     ...configurationFlags,
     ...enableFlags,
-    ...flags({
-      'force-no-cache': {
-        kind: 'bool',
-        usage: 'Disable caching for the engine. It overrides no check, and loses nothing.',
-      },
-    }),
+    'force-no-cache': {
+      kind: 'bool',
+      usage: 'Disable caching for the engine. It overrides no check, and loses nothing.',
+    },
   },
   async run(call) {
     const { flags: given } = call;
@@ -93,7 +82,6 @@ Usage: {program} secrets enable [options] TYPE
     await orFail('Error enabling', client.request('POST', `sys/mounts/${path}`, { body }));
     const version = given['plugin-version'] === '' ? '' : ` version ${given['plugin-version']}`;
     call.terminal.output(`Success! Enabled the ${type} secrets engine${version} at: ${path}`);
-    return 0;
   },
 });
 
@@ -118,7 +106,6 @@ Usage: {program} secrets tune [options] PATH
       client.request('POST', `sys/mounts/${path}tune`, { body }),
     );
     call.terminal.output(`Success! Tuned the secrets engine at: ${path}`);
-    return 0;
   },
 });
 
@@ -152,6 +139,5 @@ Usage: {program} secrets disable [options] PATH
     const client = await call.connect();
     await orFail(`Error disabling secrets engine at ${path}`, client.request('DELETE', `sys/mounts/${path}`));
     call.terminal.output(`Success! Disabled the secrets engine (if it existed) at: ${path}`);
-    return 0;
   },
 });

@@ -48,7 +48,6 @@ Usage: {program} ssh-helper -address=ADDRESS [options]
     if (!call.given.has('address')) throw new Failure(1, 'The helper requires -address.');
     const own = ownAddresses(itemsOf(call.flags['allowed-cidr-list']));
     call.terminal.output(await (call.flags['verify-only'] ? checkEngine(call) : checkLogin(call, own)));
-    return 0;
   },
 });
 

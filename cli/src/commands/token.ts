@@ -7,8 +7,7 @@ import type { Secret } from '../client/secret.ts';
 import { command, group } from '../command.ts';
 import { Failure, orFail } from '../failure.ts';
 import { durationText } from '../flags/duration.ts';
-import { flags } from '../flags/flag.ts';
-import { printBodyWarnings, printSecret, printSecretOrField, printTree } from '../output/print.ts';
+import { printBodyWarnings, printResult, printSecret, printSecretOrField } from '../output/print.ts';
 import { type Struct, textOf, textsOf } from '../output/tree.ts';
 
 export const token = group({
@@ -41,7 +40,7 @@ Usage: {program} token create [options]
 
       $ {program} token create -role=failover-handler -ttl=8h
 `,
-  flags: flags({
+  flags: {
     'display-name': { kind: 'string', usage: 'Name of the token in audit logs; not a secret.' },
     'entity-alias': {
       kind: 'string',
@@ -81,7 +80,7 @@ Usage: {program} token create [options]
     },
     type: { kind: 'string', default: 'service', usage: 'Type of token: "service" or "batch".' },
     'use-limit': { kind: 'int', usage: 'Number of times the token can be used; 0 for no limit.' },
-  }),
+  },
   output: ['field', 'format'],
   async run(call) {
     exactly(0, call.args);
@@ -121,9 +120,9 @@ Usage: {program} token lookup [options] [TOKEN | ACCESSOR]
       $ {program} token lookup hvs.CAES...
       $ {program} token lookup -accessor 9793c9b3-e04a-46f3-e7b8-748d7da248da
 `,
-  flags: flags({
+  flags: {
     accessor: { kind: 'bool', usage: 'The argument is an accessor; the token itself is then not shown.' },
-  }),
+  },
   output: ['field', 'format'],
   async run(call) {
     const { accessor } = call.flags;
@@ -157,14 +156,14 @@ Usage: {program} token renew [options] [TOKEN]
       $ {program} token renew
       $ {program} token renew -increment=30m hvs.CAES...
 `,
-  flags: flags({
+  flags: {
     accessor: { kind: 'bool', usage: 'The argument is an accessor.' },
     increment: {
       kind: 'duration',
       aliases: ['i'],
       usage: 'Requested extension, such as "30s" or "5m". The server may grant less.',
     },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const token = atMostOne(call.args, '1');
@@ -204,7 +203,7 @@ Usage: {program} token revoke [options] [TOKEN | ACCESSOR]
       $ {program} token revoke -accessor 9793c9b3-e04a-46f3-e7b8-748d7da248da
       $ {program} token revoke -self
 `,
-  flags: flags({
+  flags: {
     accessor: { kind: 'bool', usage: 'The argument is an accessor.' },
     mode: {
       kind: 'string',
@@ -213,7 +212,7 @@ Usage: {program} token revoke [options] [TOKEN | ACCESSOR]
         'all tokens issued by the auth method at a path.',
     },
     self: { kind: 'bool', usage: 'Revoke your current token.' },
-  }),
+  },
   async run(call) {
     const { accessor, mode, self } = call.flags;
     const count = call.args.length;
@@ -237,7 +236,6 @@ Usage: {program} token revoke [options] [TOKEN | ACCESSOR]
             : client.request('PUT', 'auth/token/revoke', { body: { token } });
     printBodyWarnings(call.terminal, await orFail('Error revoking token', revoked));
     call.terminal.output('Success! Revoked token (if it existed)');
-    return 0;
   },
 });
 
@@ -253,7 +251,7 @@ Usage: {program} token capabilities [options] [TOKEN | ACCESSOR] PATH
       $ {program} token capabilities cubbyhole/foo
       $ {program} token capabilities hvs.CAES... cubbyhole/foo
 `,
-  flags: flags({ accessor: { kind: 'bool', usage: 'The first argument is an accessor.' } }),
+  flags: { accessor: { kind: 'bool', usage: 'The first argument is an accessor.' } },
   output: ['format'],
   async run(call) {
     const { accessor } = call.flags;
@@ -275,9 +273,7 @@ Usage: {program} token capabilities [options] [TOKEN | ACCESSOR] PATH
     const secret = await orFail('Error listing capabilities', asked);
     const capabilities = textsOf(secret?.data?.get(path) ?? secret?.data?.get('capabilities'));
     if (capabilities.length === 0) throw new Failure(1, 'No capabilities found');
-    if (call.terminal.format !== 'table') return printTree(call.terminal, capabilities);
-    call.terminal.output([...capabilities].sort().join(', '));
-    return 0;
+    return printResult(call.terminal, capabilities, [...capabilities].sort().join(', '));
   },
 });
 

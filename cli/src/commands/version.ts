@@ -24,7 +24,6 @@ Usage: {program} version
   passthrough: true,
   async run(call) {
     call.terminal.output(versionText(call.host.env, call.program));
-    return 0;
   },
 });
 

@@ -54,8 +54,7 @@ Usage: {program} write [options] PATH [DATA K=V...]
   output: ['field', 'format'],
   async run(call) {
     const path = dataPath(call, call.flags.force);
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data', contentAt(path));
+    const data = await keyValues(call.stdin, call.args.slice(1), 'Failed to parse K=V data', contentAt(path));
     const client = await call.connect();
     const question = questionBeforeWrite(path, data);
     if (question !== undefined) await confirmUnlessVault(call, client, question);
@@ -73,36 +72,29 @@ function dataPath(call: BaseCall, force: boolean): string {
   return sanitizePath(call.args[0] ?? '');
 }
 
-/** Prints the response to a write, or a success message when it has no body. */
+const WRITING = { done: 'Success! Data written to:', failed: 'Error writing data to' };
+export const DELETING = { done: 'Success! Data deleted (if it existed) at:', failed: 'Error deleting' };
+
+/** Prints the response to a write with `print`, or a success message when it has no body. A refusal shows any warnings of a 404. */
 export async function printWritten(
   call: BaseCall,
   path: string,
-  written: Promise<Secret | undefined>,
-  done: string = `Success! Data written to: ${path}`,
-  failed: string = `Error writing data to ${path}`,
+  response: Promise<Secret | undefined>,
+  { texts = WRITING, print = (secret: Secret) => printSecretOrField(call, secret) } = {},
 ): Promise<ExitCode> {
-  let secret: Secret | undefined;
+  const { terminal } = call;
   try {
-    secret = await written;
-  } catch (error) {
-    return printRefused(call, failed, error);
-  }
-  if (secret === undefined) {
-    if (call.terminal.format === 'table') call.terminal.output(done);
+    const secret = await response;
+    if (secret !== undefined) return print(secret);
+    if (terminal.format === 'table') terminal.output(`${texts.done} ${path}`);
     return 0;
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error;
+    terminal.error(`${texts.failed} ${path}: ${error.message}`);
+    const errorSecret = error instanceof ApiError && error.status === 404 ? secretOfError(error) : undefined;
+    if (hasContent(errorSecret)) printSecret(terminal, errorSecret);
+    return 2;
   }
-  return printSecretOrField(call, secret);
-}
-
-/** Prints why a write failed, and any warnings of a 404. Rethrows an error that is not a server response. */
-export function printRefused(call: BaseCall, failed: string, error: unknown): ExitCode {
-  if (!(error instanceof RequestError)) throw error;
-  call.terminal.error(`${failed}: ${error.message}`);
-  if (error instanceof ApiError && error.status === 404) {
-    const errorSecret = secretOfError(error);
-    if (hasContent(errorSecret)) printSecret(call.terminal, errorSecret);
-  }
-  return 2;
 }
 
 /**
@@ -134,8 +126,7 @@ Usage: {program} patch [options] PATH [DATA K=V...]
   output: ['field', 'format'],
   async run(call) {
     const path = dataPath(call, call.flags.force);
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const data = await keyValues(call.stdin, call.args.slice(1), 'Failed to parse K=V data');
     const client = await call.connect();
     return printWritten(call, path, client.patch(path, data));
   },

@@ -36,6 +36,13 @@ export function printData(terminal: Terminal, tree: Tree): ExitCode {
   return cannot(terminal, 'cannot use the table formatter for this type');
 }
 
+/** Prints `text` in table format, and `tree` in the others. */
+export function printResult(terminal: Terminal, tree: Tree, text: string): ExitCode {
+  if (terminal.format !== 'table') return printTree(terminal, tree);
+  terminal.output(text);
+  return 0;
+}
+
 /** Prints data as JSON or YAML. Any other format is an error. */
 export function printTree(terminal: Terminal, tree: Tree): ExitCode {
   switch (terminal.format) {

@@ -4,7 +4,6 @@ import { exactly } from '../../arguments.ts';
 import { sanitizePath } from '../../client/address.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
 import type { Terminal } from '../../terminal.ts';
 
 /** The server pings every 30 s. */
@@ -31,7 +30,7 @@ Usage: {program} events subscribe [options] TYPE
       $ {program} events subscribe -filter='data_path == secret/data/app' 'kv*'
 `,
   flagsTitle: 'Subscribe Options',
-  flags: flags({
+  flags: {
     filter: {
       kind: 'string',
       usage:
@@ -43,7 +42,7 @@ Usage: {program} events subscribe [options] TYPE
         'Child namespace to subscribe to as well, relative to the namespace of the request. "*" is a wildcard. Can be repeated.',
     },
     timeout: { kind: 'duration', usage: 'Exit with code 0 after this time. By default there is no limit.' },
-  }),
+  },
   async run(call) {
     const type = exactly(1, call.args);
     const { namespaces, timeout } = call.flags;
@@ -62,7 +61,6 @@ Usage: {program} events subscribe [options] TYPE
       1,
     );
     await print(socket, call.terminal, timeout);
-    return 0;
   },
 });
 

@@ -21,6 +21,5 @@ Usage: {program} kv enable-versioning [options] KEY
     const tuned = client.write(`sys/mounts/${path}tune`, { options: { version: '2' } }, 'POST');
     await orFail(`Error tuning secrets engine ${path}`, tuned);
     call.terminal.output(`Success! Tuned the secrets engine at: ${path}`);
-    return 0;
   },
 });

@@ -3,7 +3,6 @@ import { exactly } from '../../arguments.ts';
 import type { Secret } from '../../client/secret.ts';
 import { type BaseCall, command, type ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
 import {
   printData,
   printMapField,
@@ -36,9 +35,7 @@ Usage: {program} kv get [options] KEY
   flags: {
     ...mountFlag,
     ...snapshotFlag,
-    ...flags({
-      version: { kind: 'int', usage: 'Version to read. The default is the current version.' },
-    }),
+    version: { kind: 'int', usage: 'Version to read. The default is the current version.' },
   },
   flagsTitle: 'Common Options',
   output: ['field', 'format'],
@@ -47,7 +44,7 @@ Usage: {program} kv get [options] KEY
     const client = await call.connect();
     const snapshot = snapshotQuery(call.flags);
     const location = await locate(client, call.flags.mount, key, snapshot);
-    const path = location.versioned ? location.path('data') : location.plainPath;
+    const path = location.path('data');
     const version =
       location.versioned && call.flags.version > 0 ? { version: String(call.flags.version) } : {};
     const secret = await orFail(`Error reading ${path}`, client.read(path, { ...version, ...snapshot }));

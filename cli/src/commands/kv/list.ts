@@ -2,9 +2,9 @@
 
 import { exactly } from '../../arguments.ts';
 import { sanitizePath } from '../../client/address.ts';
-import { type BaseCall, command } from '../../command.ts';
+import type { Call } from '../../command.ts';
+import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import type { FlagValues } from '../../flags/flag.ts';
 import { printListed, scanFlags, scanQuery } from '../list.ts';
 import { snapshotFlag, snapshotQuery } from '../recover/snapshot-flag.ts';
 import { locate, mountFlag } from './mount.ts';
@@ -39,15 +39,13 @@ Usage: {program} kv list [options] PATH
 });
 
 /** Connects, and finds the API path that lists the folder of the arguments. */
-async function listedFolder(
-  call: BaseCall & { readonly flags: FlagValues<typeof mountFlag & typeof snapshotFlag> },
-) {
+async function listedFolder(call: Call<typeof mountFlag & typeof snapshotFlag>) {
   const whole = call.args.length === 0 && call.flags.mount !== '';
   const key = sanitizePath(whole ? '' : exactly(1, call.args));
   const client = await call.connect();
   const snapshot = snapshotQuery(call.flags);
   const location = await locate(client, call.flags.mount, key, snapshot);
-  const path = location.versioned ? location.path('metadata') : location.plainPath;
+  const path = location.path('metadata');
   return { client, path, snapshot };
 }
 
@@ -67,10 +65,7 @@ Usage: {program} kv scan [options] PATH
   output: ['format'],
   async run(call) {
     const { client, path } = await listedFolder(call);
-    return printListed(
-      call,
-      path,
-      await orFail(`Error scanning ${path}`, client.scan(path, scanQuery(call.flags))),
-    );
+    const secret = await orFail(`Error scanning ${path}`, client.scan(path, scanQuery(call.flags)));
+    return printListed(call, path, secret);
   },
 });

@@ -2,7 +2,7 @@
 
 import { exactly } from '../../arguments.ts';
 import { sanitizePath } from '../../client/address.ts';
-import type { Client } from '../../client/client.ts';
+import type { Call } from '../../command.ts';
 import { command, group } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { durationText } from '../../flags/duration.ts';
@@ -92,9 +92,7 @@ Usage: {program} kv metadata get [options] KEY
   flagsTitle: 'Common Options',
   output: ['format'],
   async run(call) {
-    const key = exactly(1, call.args);
-    const client = await call.connect();
-    const path = await metadataPath(client, call.flags.mount, key);
+    const { client, path } = await locateMetadata(call);
     const secret = await orFail(`Error reading ${path}`, client.read(path));
     if (secret === undefined) throw new Failure(2, `No value found at ${path}`);
     if (secret.wrapInfo !== undefined || call.terminal.format !== 'table')
@@ -137,9 +135,7 @@ Usage: {program} kv metadata put [options] KEY
   flagsTitle: 'Common Options',
   output: ['format'],
   async run(call) {
-    const key = exactly(1, call.args);
-    const client = await call.connect();
-    const path = await metadataPath(client, call.flags.mount, key);
+    const { client, path } = await locateMetadata(call);
     const custom = call.flags['custom-metadata'];
     const body = { ...givenSettings(call.flags), ...(custom.size > 0 ? { custom_metadata: custom } : {}) };
     return printWritten(call, path, client.write(path, body));
@@ -164,19 +160,15 @@ Usage: {program} kv metadata patch [options] KEY
   flags: {
     ...settingFlags,
     ...mountFlag,
-    ...flags({
-      'remove-custom-metadata': {
-        kind: 'list',
-        usage: 'Custom metadata to remove; may be given several times.',
-      },
-    }),
+    'remove-custom-metadata': {
+      kind: 'list',
+      usage: 'Custom metadata to remove; may be given several times.',
+    },
   },
   flagsTitle: 'Common Options',
   output: ['format'],
   async run(call) {
-    const key = exactly(1, call.args);
-    const client = await call.connect();
-    const path = await metadataPath(client, call.flags.mount, key);
+    const { client, path } = await locateMetadata(call);
     const removed = call.flags['remove-custom-metadata'].map((name): [string, Tree] => [name, null]);
     const custom = new Map<string, Tree>([...call.flags['custom-metadata'], ...removed]);
     return printWritten(
@@ -201,18 +193,17 @@ Usage: {program} kv metadata delete [options] PATH
   flags: mountFlag,
   flagsTitle: 'Common Options',
   async run(call) {
-    const key = exactly(1, call.args);
-    const client = await call.connect();
-    const path = await metadataPath(client, call.flags.mount, key);
+    const { client, path } = await locateMetadata(call);
     await orFail(`Error deleting ${path}`, client.delete(path));
     call.terminal.output(`Success! Data deleted (if it existed) at: ${path}`);
-    return 0;
   },
 });
 
-/** Returns the API path of the key's metadata. Throws Failure for KV version 1. */
-async function metadataPath(client: Client, mount: string, key: string): Promise<string> {
-  const location = await locate(client, mount, sanitizePath(key));
+/** Connects, and finds the API path of the metadata of the key in the arguments. Throws Failure for KV version 1. */
+async function locateMetadata(call: Call<typeof mountFlag>) {
+  const key = sanitizePath(exactly(1, call.args));
+  const client = await call.connect();
+  const location = await locate(client, call.flags.mount, key);
   if (!location.versioned) throw new Failure(1, 'Metadata not supported on KV Version 1');
-  return location.path('metadata');
+  return { client, path: location.path('metadata') };
 }

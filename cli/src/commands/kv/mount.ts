@@ -22,9 +22,7 @@ export const mountFlag = flags({
 
 export type KvLocation = {
   readonly versioned: boolean;
-  /** The key's path below `/v1` in an unversioned engine. */
-  readonly plainPath: string;
-  /** The key's path in a versioned engine, below `data/`, `metadata/` or another of its prefixes. */
+  /** The key's API path: in a versioned engine below `data/`, `metadata/` or another of its prefixes. */
   path(branch: 'data' | 'metadata' | 'delete' | 'undelete' | 'destroy'): string;
 };
 
@@ -37,12 +35,8 @@ export async function locate(
 ): Promise<KvLocation> {
   const asked = mount === '' ? key : sanitizePath(mount);
   const { mountPath, versioned } = await preflight(client, asked, query);
-  const partial = mount !== '' && versioned ? posix.join(mountPath, key) : key;
-  return {
-    versioned,
-    plainPath: mount === '' ? key : posix.join(mountPath, key),
-    path: (branch) => branchPath(partial, mountPath, branch),
-  };
+  const whole = mount === '' ? key : posix.join(mountPath, key);
+  return { versioned, path: (branch) => (versioned ? branchPath(whole, mountPath, branch) : whole) };
 }
 
 type Mount = { readonly mountPath: string; readonly versioned: boolean };

@@ -1,7 +1,6 @@
 /** `kv search WORD...`: secrets by name, across folders and mounts. */
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
 import { printTree } from '../../output/print.ts';
 import { isList, mapOf, textOf } from '../../output/tree.ts';
 
@@ -18,13 +17,13 @@ Usage: {program} kv search [options] WORD...
       $ {program} kv search stripe prod
       $ {program} kv search -mount=secret -path=team/payments stripe
 `,
-  flags: flags({
+  flags: {
     mount: { kind: 'string', usage: 'Search only this engine.' },
     path: {
       kind: 'string',
       usage: 'Search only under this folder. Without -mount, include the mount path.',
     },
-  }),
+  },
   output: ['format'],
   async run({ args, flags: { mount, path }, terminal, connect }) {
     if (args.length === 0) throw new Failure(1, 'Not enough arguments (expected at least 1, got 0)');

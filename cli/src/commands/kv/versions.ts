@@ -5,7 +5,7 @@ import { sanitizePath } from '../../client/address.ts';
 import { type Call, command, type ExitCode } from '../../command.ts';
 import { Failure } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
-import { printWritten } from '../write.ts';
+import { DELETING, printWritten } from '../write.ts';
 import { locate, mountFlag } from './mount.ts';
 
 const versionsFlag = flags({
@@ -69,19 +69,13 @@ Usage: {program} kv delete [options] PATH
     const key = sanitizePath(exactly(1, call.args));
     const client = await call.connect();
     const location = await locate(client, call.flags.mount, key);
-    const path = location.versioned ? location.path('data') : location.plainPath;
+    const path = location.path('data');
     const versions = versionNumbers(call.flags.versions);
     const deleted =
       location.versioned && versions.length > 0
         ? client.write(location.path('delete'), { versions })
         : client.delete(path);
-    return printWritten(
-      call,
-      path,
-      deleted,
-      `Success! Data deleted (if it existed) at: ${path}`,
-      `Error deleting ${path}`,
-    );
+    return printWritten(call, path, deleted, { texts: DELETING });
   },
 });
 

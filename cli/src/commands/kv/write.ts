@@ -6,11 +6,9 @@ import { ApiError } from '../../client/errors.ts';
 import type { Secret } from '../../client/secret.ts';
 import { type BaseCall, command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
 import { keyValues } from '../../input/key-values.ts';
-import { printSecretOrField } from '../../output/print.ts';
 import { isMap, type Tree, type TreeMap, textOf } from '../../output/tree.ts';
-import { printRefused, printWritten } from '../write.ts';
+import { printWritten } from '../write.ts';
 import { locate, mountFlag } from './mount.ts';
 import { printVersion } from './print.ts';
 
@@ -34,13 +32,11 @@ Usage: {program} kv put [options] KEY [DATA]
       $ {program} kv put -mount=secret -cas=1 foo bar=baz
 `,
   flags: {
-    ...flags({
-      cas: {
-        kind: 'int',
-        default: -1,
-        usage: 'Check-and-set: write only if the key is at this version; 0 means that it must not exist.',
-      },
-    }),
+    cas: {
+      kind: 'int',
+      default: -1,
+      usage: 'Check-and-set: write only if the key is at this version; 0 means that it must not exist.',
+    },
     ...mountFlag,
   },
   flagsTitle: 'Common Options',
@@ -49,24 +45,13 @@ Usage: {program} kv put [options] KEY [DATA]
     if (call.args.length < 1) throw new Failure(1, 'Not enough arguments (expected >1, got 0)');
     if (call.args.length === 1) throw new Failure(1, 'Must supply data');
     const client = await call.connect();
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const data = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const data = await keyValues(call.stdin, call.args.slice(1), 'Failed to parse K=V data');
     const location = await locate(client, call.flags.mount, sanitizePath(call.args[0] ?? ''));
-    const path = location.versioned ? location.path('data') : location.plainPath;
+    const path = location.path('data');
     const options = call.flags.cas > -1 ? { cas: call.flags.cas } : {};
-    const body = location.versioned ? { data, options } : data;
-    let secret: Secret | undefined;
-    try {
-      secret = await client.write(path, body);
-    } catch (error) {
-      return printRefused(call, `Error writing data to ${path}`, error);
-    }
-    if (secret === undefined) {
-      if (call.terminal.format === 'table') call.terminal.output(`Success! Data written to: ${path}`);
-      return 0;
-    }
-    if (location.versioned) return printVersion(call, path, secret);
-    return printSecretOrField(call, secret);
+    if (!location.versioned) return printWritten(call, path, client.write(path, data));
+    const print = (secret: Secret) => printVersion(call, path, secret);
+    return printWritten(call, path, client.write(path, { data, options }), { print });
   },
 });
 
@@ -91,14 +76,12 @@ Usage: {program} kv patch [options] KEY [DATA]
   -method=patch or -method=rw to force one method.
 `,
   flags: {
-    ...flags({
-      cas: {
-        kind: 'int',
-        usage: 'Check-and-set: update only if the key is at this version; 0 allows any version.',
-      },
-      method: { kind: 'string', usage: 'Update method: "patch" (HTTP PATCH) or "rw" (read, modify, write).' },
-      'remove-data': { kind: 'list', usage: 'Field to remove; may be given several times.' },
-    }),
+    cas: {
+      kind: 'int',
+      usage: 'Check-and-set: update only if the key is at this version; 0 allows any version.',
+    },
+    method: { kind: 'string', usage: 'Update method: "patch" (HTTP PATCH) or "rw" (read, modify, write).' },
+    'remove-data': { kind: 'list', usage: 'Field to remove; may be given several times.' },
     ...mountFlag,
   },
   flagsTitle: 'Common Options',
@@ -108,8 +91,7 @@ Usage: {program} kv patch [options] KEY [DATA]
     const removed = call.flags['remove-data'];
     if (removed.length === 0 && call.args.length === 1) throw new Failure(1, 'Must supply data');
     const client = await call.connect();
-    const stdin = call.nonInteractive ? undefined : call.host.stdin;
-    const given = await keyValues(stdin, call.args.slice(1), 'Failed to parse K=V data');
+    const given = await keyValues(call.stdin, call.args.slice(1), 'Failed to parse K=V data');
     const location = await locate(client, call.flags.mount, sanitizePath(call.args[0] ?? ''));
     if (!location.versioned) throw new Failure(2, 'K/V engine mount must be version 2 for patch support');
     const path = location.path('data');
@@ -183,7 +165,7 @@ Usage: {program} kv rollback [options] KEY
 `,
   flags: {
     ...mountFlag,
-    ...flags({ version: { kind: 'int', usage: 'Version to roll back to.' } }),
+    version: { kind: 'int', usage: 'Version to roll back to.' },
   },
   flagsTitle: 'Common Options',
   output: ['format'],

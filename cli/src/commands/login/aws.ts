@@ -67,8 +67,9 @@ Configuration:
 async function keysOf({ call, config }: LoginRequest) {
   const accessKeyId = pastedText(config.get('aws_access_key_id') ?? '');
   if (accessKeyId !== '') {
+    const name = 'aws_secret_access_key';
     const secretAccessKey = pastedText(
-      await valueOrPrompt(call, config, 'aws_secret_access_key', 'Secret access key'),
+      await valueOrPrompt(call, name, config.get(name), 'Secret access key'),
     );
     return { accessKeyId, secretAccessKey, sessionToken: pastedText(config.get('aws_security_token') ?? '') };
   }

@@ -28,7 +28,7 @@ Configuration:
       The role. The default is the default role of the auth method.
 `,
   async login({ call, client, config, mount }) {
-    const jwt = pastedText(await valueOrPrompt(call, config, 'jwt', 'JWT'));
+    const jwt = pastedText(await valueOrPrompt(call, 'jwt', config.get('jwt'), 'JWT'));
     const access = config.get('distributed_claim_access_token');
     return logIn(client, `auth/${mount}/login`, {
       role: config.get('role') ?? '',
@@ -57,7 +57,7 @@ Configuration:
 `,
   async login({ call, client, config, mount }) {
     const given = config.get('jwt') ?? podToken();
-    const jwt = pastedText(await valueOrPrompt(call, new Map([['jwt', given]]), 'jwt', 'JWT'));
+    const jwt = pastedText(await valueOrPrompt(call, 'jwt', given, 'JWT'));
     return logIn(client, `auth/${mount}/login`, { role: config.get('role') ?? '', jwt });
   },
 };

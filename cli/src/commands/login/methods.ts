@@ -54,7 +54,7 @@ Configuration:
     const isSecretIdOmitted = config.get('secret_id') === '';
     const secretId = isSecretIdOmitted
       ? ''
-      : pastedText(await valueOrPrompt(call, config, 'secret_id', 'Secret ID'));
+      : pastedText(await valueOrPrompt(call, 'secret_id', config.get('secret_id'), 'Secret ID'));
     const body = { role_id: roleId, ...(secretId !== '' && { secret_id: secretId }) };
     return logIn(client, `auth/${mount}/login`, body);
   },
@@ -99,13 +99,8 @@ Configuration:
       history, so prefer the prompt, "token=-" or "token=@file".
 `,
   async login({ call, client, config, mount }) {
-    const given = config.get('token') || (variable(call.host.env, 'AUTH_GITHUB_TOKEN') ?? '');
-    const token = await valueOrPrompt(
-      call,
-      new Map([['token', given]]),
-      'token',
-      'GitHub Personal Access Token',
-    );
+    const given = config.get('token') || variable(call.host.env, 'AUTH_GITHUB_TOKEN');
+    const token = await valueOrPrompt(call, 'token', given, 'GitHub Personal Access Token');
     return logIn(client, `auth/${mount}/login`, { token: pastedText(token) });
   },
 };
@@ -144,9 +139,7 @@ Configuration:
         instead: 'If you want to pipe the value, give "password=-" as the argument to read from stdin.',
       });
     }
-    const secret = await client.write(`auth/${mount}/login/${username}`, { password });
-    if (secret === undefined) throw new RequestError('empty response from credential provider');
-    return secret;
+    return logIn(client, `auth/${mount}/login/${username}`, { password });
   },
 };
 

@@ -13,18 +13,14 @@ export async function logIn(client: Client, path: string, body: Tree): Promise<S
   return secret;
 }
 
-/**
- * Returns the value of `name` from the configuration, or prompts for it as `what`. Throws RequestError when no prompt is
- * possible.
- */
+/** Returns the `given` value of `name`, or prompts for it as `what`. Throws RequestError when no prompt is possible. */
 export async function valueOrPrompt(
   call: BaseCall,
-  config: ReadonlyMap<string, string>,
   name: string,
+  given: string | undefined,
   what: string,
 ): Promise<string> {
-  const given = config.get(name) ?? '';
-  if (given !== '') return given;
+  if (given) return given;
   if (call.nonInteractive) throw new RequestError(`'${name}' not supplied and refusing to pull from stdin`);
   return askHidden(call.host, {
     text: `${what} (will be hidden): `,

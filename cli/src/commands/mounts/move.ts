@@ -12,9 +12,7 @@ const WAIT_MS_MAX = 10_000;
 
 /** Moves the mount that the arguments name. `thing` is "secrets engine" or "auth method", for messages. */
 export async function moveMount(call: BaseCall, thing: string): Promise<ExitCode> {
-  const [from, to] = exactly(2, call.args).map(withTrailingSlash);
-  const source = from ?? '';
-  const destination = to ?? '';
+  const [source = '', destination = ''] = exactly(2, call.args).map(withTrailingSlash);
   const client = await call.connect();
   const started = await orFail(
     `Error moving ${thing} ${source} to ${destination}`,

@@ -1,7 +1,10 @@
 /** Prints lists of mounts, for secrets engines and auth methods alike. */
+
+import { exactly } from '../../arguments.ts';
 import { parseSecret } from '../../client/secret.ts';
-import type { BaseCall, ExitCode } from '../../command.ts';
+import type { Call, ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
+import { flags } from '../../flags/flag.ts';
 import { goValue } from '../../output/go-format.ts';
 import { printTree } from '../../output/print.ts';
 import { table } from '../../output/table.ts';
@@ -26,7 +29,13 @@ export type MountKind = {
   readonly versions: boolean;
 };
 
-export async function printMounts(call: BaseCall, kind: MountKind, detailed: boolean): Promise<ExitCode> {
+export const listFlags = flags({
+  detailed: { kind: 'bool', usage: 'Show TTLs, replication, options and versions as well.' },
+});
+
+export async function printMounts(call: Call<typeof listFlags>, kind: MountKind): Promise<ExitCode> {
+  exactly(0, call.args);
+  const { detailed } = call.flags;
   const client = await call.connect();
   const answer = await orFail(kind.failed, client.request('GET', kind.apiPath));
   const data = parseSecret(answer.body)?.data;

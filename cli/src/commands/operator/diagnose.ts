@@ -1,7 +1,6 @@
 /** `operator diagnose`: checks a server's configuration on its machine. No client: it needs no token and no running server. */
 import type { CheckResult, Status } from '@holdfast/server/diagnose/check';
 import { command } from '../../command.ts';
-import { flags } from '../../flags/flag.ts';
 import { FlagError } from '../../flags/parse.ts';
 import { printTree } from '../../output/print.ts';
 import type { Struct } from '../../output/tree.ts';
@@ -33,7 +32,7 @@ Usage: {program} operator diagnose [options]
 `,
   output: ['format'],
   flagErrorCode: 3,
-  flags: flags({
+  flags: {
     config: {
       kind: 'list',
       usage: 'A configuration file, or a directory of .hcl and .json files. May be repeated.',
@@ -44,7 +43,7 @@ Usage: {program} operator diagnose [options]
         'A check to skip: listener, storage, autounseal, witness, etcd, peers, or a name from the output. May be repeated.',
     },
     debug: { kind: 'bool', usage: 'Also show how long each check took.' },
-  }),
+  },
   async run({ args, flags: { config, skip, debug }, host, terminal }) {
     if (args.length > 0) throw new FlagError(`Too many arguments (expected 0, got ${args.length})`);
     if (config.length === 0) throw new FlagError('Must specify a configuration file using -config.');

@@ -3,8 +3,7 @@ import { exactly } from '../../arguments.ts';
 import type { Client } from '../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
-import { printTree } from '../../output/print.ts';
+import { printResult, printTree } from '../../output/print.ts';
 import { type Struct, type TreeMap, textOf, textsOf } from '../../output/tree.ts';
 import { wrap } from '../../output/wrap.ts';
 import { pgpKey, pgpKeys } from './pgp.ts';
@@ -38,7 +37,7 @@ Usage: {program} operator init [options]
 
       $ {program} operator init -recovery-shares=3 -recovery-threshold=2
 `,
-  flags: flags({
+  flags: {
     'key-shares': {
       kind: 'int',
       aliases: ['n'],
@@ -85,7 +84,7 @@ Usage: {program} operator init [options]
         'Only report whether the server is initialized: exit code 0 if it is, 2 if it is not, 1 on error.',
     },
     'stored-shares': { kind: 'int', hidden: true, default: -1, usage: 'Has no effect.' },
-  }),
+  },
   flagsTitle: 'Common Options',
   output: ['format'],
   async run(call) {
@@ -129,8 +128,8 @@ type Counts = {
 async function printInitStatus(call: BaseCall, client: Client): Promise<ExitCode> {
   const answer = await orFail('Error checking init status', client.json('GET', 'sys/init'), 1);
   const initialized = answer.get('initialized') === true;
-  if (call.terminal.format !== 'table') printTree(call.terminal, { initialized });
-  else call.terminal.output(initialized ? 'Vault is initialized' : 'Vault is not initialized');
+  const text = initialized ? 'Vault is initialized' : 'Vault is not initialized';
+  printResult(call.terminal, { initialized }, text);
   return initialized ? 0 : 2;
 }
 
@@ -138,12 +137,8 @@ function printKeys(call: BaseCall, counts: Counts, response: TreeMap): void {
   const { terminal, program } = call;
   const keys = keysOf(response, 'keys');
   const recoveryKeys = keysOf(response, 'recovery_keys');
-  keys.forEach((key, at) => {
-    terminal.output(`Unseal Key ${at + 1}: ${key}`);
-  });
-  recoveryKeys.forEach((key, at) => {
-    terminal.output(`Recovery Key ${at + 1}: ${key}`);
-  });
+  for (const [at, key] of keys.entries()) terminal.output(`Unseal Key ${at + 1}: ${key}`);
+  for (const [at, key] of recoveryKeys.entries()) terminal.output(`Recovery Key ${at + 1}: ${key}`);
   terminal.output(`\nInitial Root Token: ${textOf(response.get('root_token'))}`);
   if (keys.length === 0) {
     terminal.output('\nSuccess! Vault is initialized');

@@ -6,7 +6,7 @@
 import { messageOf } from '@holdfast/api/values';
 import { exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
-import { flags } from '../../flags/flag.ts';
+import { Failure } from '../../failure.ts';
 import { confirmUnlessVault, yesFlag } from '../../input/confirmation.ts';
 
 export const migrate = command({
@@ -36,7 +36,7 @@ Usage: {program} operator migrate [options]
 
   If interrupted, run the command again to resume.
 `,
-  flags: flags({
+  flags: {
     config: { kind: 'string', usage: 'File with a "storage_source" and a "storage_destination" block.' },
     start: {
       kind: 'string',
@@ -59,18 +59,12 @@ Usage: {program} operator migrate [options]
       usage: 'trace, debug, info, warn or error.',
     },
     ...yesFlag,
-  }),
+  },
   async run(call) {
     exactly(0, call.args);
     const { terminal } = call;
-    if (call.flags.config === '') {
-      terminal.error('Must specify exactly one config path using -config');
-      return 1;
-    }
-    if (call.flags['max-parallel'] < 1) {
-      terminal.error('-max-parallel must be at least 1');
-      return 1;
-    }
+    if (call.flags.config === '') throw new Failure(1, 'Must specify exactly one config path using -config');
+    if (call.flags['max-parallel'] < 1) throw new Failure(1, '-max-parallel must be at least 1');
     if (call.flags.reset)
       await confirmUnlessVault(call, undefined, {
         effect: `This discards what an earlier run wrote to the storage_destination of ${call.flags.config}.`,

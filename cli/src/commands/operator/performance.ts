@@ -99,7 +99,6 @@ Usage: {program} operator performance topology [options]
         columns(autoFailoverRows(auto_failover)),
       ],
     );
-    return 0;
   },
 });
 

@@ -1,16 +1,16 @@
 /** The commands for the members of a Raft cluster. */
 
 import { atMostOne, exactly } from '../../arguments.ts';
+import type { Call } from '../../command.ts';
 import { command, group } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
 import { flags } from '../../flags/flag.ts';
 import { fileCause } from '../../input/file-cause.ts';
 import { BinaryInput, readChainFile, readTextFile } from '../../input/text-file.ts';
 import { goValue } from '../../output/go-format.ts';
-import { printSecret, printTree, printWarnings } from '../../output/print.ts';
+import { printResult, printSecret, printWarnings } from '../../output/print.ts';
 import { table } from '../../output/table.ts';
 import { isList, isMap, mapOf, textOf } from '../../output/tree.ts';
-import type { DrTokenCall } from './dr/secret-flag.ts';
 import { drTokenFlag, readWithDrToken, writeWithDrToken } from './raft/dr-token.ts';
 
 export const raft = group({
@@ -77,14 +77,14 @@ Usage: {program} operator raft join [options] <leader-api-addr|auto-join>
     const client = await call.connect();
     const asked = client.json('POST', 'sys/storage/raft/join', { body });
     const joined = (await orFail('Error joining the node to the Raft cluster', asked)).get('joined') === true;
-    if (call.terminal.format !== 'table') return printTree(call.terminal, { joined });
-    call.terminal.output(
+    return printResult(
+      call.terminal,
+      { joined },
       table([
         ['Key', 'Value'],
         ['Joined', String(joined)],
       ]),
     );
-    return 0;
   },
 });
 
@@ -148,17 +148,13 @@ Usage: {program} operator raft remove-peer [options] <server id>
 `,
   flags: drTokenFlag,
   output: ['format'],
-  async run(call) {
-    const id = exactly(1, call.args).trim();
-    const failed = 'Error removing the peer from raft cluster';
-    await changePeer(call, {
-      path: 'remove-peer',
-      id,
-      failed,
-    });
-    call.terminal.output('Peer removed successfully!');
-    return 0;
-  },
+  run: (call) =>
+    changePeer(
+      call,
+      'remove-peer',
+      'Error removing the peer from raft cluster',
+      'Peer removed successfully!',
+    ),
 });
 
 export const promote = command({
@@ -173,13 +169,7 @@ Usage: {program} operator raft promote [options] <server id>
 `,
   flags: drTokenFlag,
   output: ['format'],
-  async run(call) {
-    const id = exactly(1, call.args).trim();
-    const failed = 'Error promoting server';
-    await changePeer(call, { path: 'promote', id, failed });
-    call.terminal.output('Server promoted successfully!');
-    return 0;
-  },
+  run: (call) => changePeer(call, 'promote', 'Error promoting server', 'Server promoted successfully!'),
 });
 
 export const demote = command({
@@ -194,25 +184,18 @@ Usage: {program} operator raft demote [options] <server id>
 `,
   flags: drTokenFlag,
   output: ['format'],
-  async run(call) {
-    const id = exactly(1, call.args).trim();
-    const failed = 'Error demoting server';
-    await changePeer(call, { path: 'demote', id, failed });
-    call.terminal.output('Server demoted successfully!');
-    return 0;
-  },
+  run: (call) => changePeer(call, 'demote', 'Error demoting server', 'Server demoted successfully!'),
 });
 
-type PeerChange = {
-  /** The endpoint below sys/storage/raft/. */
-  readonly path: string;
-  readonly id: string;
-  /** Begins the error message. */
-  readonly failed: string;
-};
-
-/** Sends the ID of one node, for remove-peer, promote and demote. */
-async function changePeer(call: DrTokenCall, { path, id, failed }: PeerChange): Promise<void> {
+/** Sends the ID of one node to `path` below sys/storage/raft/. `failed` begins the error message. */
+async function changePeer(
+  call: Call<typeof drTokenFlag>,
+  path: string,
+  failed: string,
+  done: string,
+): Promise<void> {
+  const id = exactly(1, call.args).trim();
   if (id === '') throw new Failure(1, 'Server id is required');
   await orFail(failed, writeWithDrToken(call, `sys/storage/raft/${path}`, { server_id: id }));
+  call.terminal.output(done);
 }

@@ -5,9 +5,8 @@ import type { Client } from '../../client/client.ts';
 import { parseSecret } from '../../client/secret.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
 import { goRfc3339, goValue } from '../../output/go-format.ts';
-import { printTree, printWarnings } from '../../output/print.ts';
+import { printResult, printWarnings } from '../../output/print.ts';
 import { columns } from '../../output/table.ts';
 import { type Struct, textOf, textsOf } from '../../output/tree.ts';
 
@@ -26,9 +25,7 @@ Usage: {program} operator key-status [options]
   async run(call) {
     exactly(0, call.args);
     const status = await readKeyStatus(await call.connect());
-    if (call.terminal.format !== 'table') return printTree(call.terminal, status);
-    call.terminal.output(keyStatusText(status));
-    return 0;
+    return printResult(call.terminal, status, keyStatusText(status));
   },
 });
 
@@ -100,9 +97,7 @@ Usage: {program} operator rotate [options]
     const secret = parseSecret(answer.body);
     if (secret !== undefined) printWarnings(call.terminal, secret);
     const status = await readKeyStatus(client);
-    if (call.terminal.format !== 'table') return printTree(call.terminal, status);
-    call.terminal.output(`Success! Rotated key\n\n${keyStatusText(status)}`);
-    return 0;
+    return printResult(call.terminal, status, `Success! Rotated key\n\n${keyStatusText(status)}`);
   },
 });
 
@@ -123,13 +118,13 @@ Usage: {program} operator rotate-root [options]
 
       $ {program} operator rotate-root -revoke-batch-tokens
 `,
-  flags: flags({
+  flags: {
     'revoke-batch-tokens': {
       kind: 'bool',
       usage:
         'Reject all earlier batch tokens, including those kept for DR operations, and OIDC access tokens.',
     },
-  }),
+  },
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
@@ -146,8 +141,7 @@ Usage: {program} operator rotate-root [options]
     const status = await readKeyStatus(client).catch(() => undefined);
     if (status === undefined)
       terminal.warn('The root key was rotated, but the key status could not be read.');
-    if (terminal.format !== 'table') return printTree(terminal, status ?? {});
-    terminal.output(`Success! Rotated the root key${status ? `\n\n${keyStatusText(status)}` : ''}`);
-    return 0;
+    const text = `Success! Rotated the root key${status ? `\n\n${keyStatusText(status)}` : ''}`;
+    return printResult(terminal, status ?? {}, text);
   },
 });

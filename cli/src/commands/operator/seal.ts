@@ -3,7 +3,6 @@
 import { atMostOne, exactly } from '../../arguments.ts';
 import { command } from '../../command.ts';
 import { Failure, hinting, orFail } from '../../failure.ts';
-import { flags } from '../../flags/flag.ts';
 import { askHidden } from '../../input/hidden.ts';
 import { printSealStatus, sealStatus } from '../../output/seal-status.ts';
 import { wrap } from '../../output/wrap.ts';
@@ -27,7 +26,6 @@ Usage: {program} operator seal [options]
     const client = await call.connect();
     await orFail('Error sealing', client.request('PUT', 'sys/seal'));
     call.terminal.output('Success! Vault is sealed.');
-    return 0;
   },
 });
 
@@ -55,11 +53,11 @@ Usage: {program} operator unseal [options] [KEY]
 
       $ {program} operator unseal -recover
 `,
-  flags: flags({
+  flags: {
     migrate: { kind: 'bool', usage: 'Submit the share for a seal migration.' },
     recover: { kind: 'bool', usage: 'Unseal with recovery keys, because the key service is lost.' },
     reset: { kind: 'bool', usage: 'Discard the shares entered so far.' },
-  }),
+  },
   output: ['format'],
   async run(call) {
     let key = atMostOne(call.args, '1');

@@ -20,6 +20,5 @@ Usage: {program} operator step-down [options]
     const client = await call.connect();
     const { node } = await orFail('Error stepping down', client.request('PUT', 'sys/step-down'));
     call.terminal.output(`Success! Stepped down: ${node ?? client.addressText}`);
-    return 0;
   },
 });

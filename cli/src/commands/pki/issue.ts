@@ -49,11 +49,7 @@ async function issueIntermediate(
   const { type, issuer_name } = call.flags;
   if (!['internal', 'existing', 'kms'].includes(type))
     throw new Failure(1, '-type must be "internal" or "existing"');
-  const given = await keyValues(
-    call.nonInteractive ? undefined : call.host.stdin,
-    pairs,
-    'Failed to parse K=V data',
-  );
+  const given = await keyValues(call.stdin, pairs, 'Failed to parse K=V data');
   const body = new Map<string, Tree>([...defaults, ...given, ['format', 'pem']]);
   if (given.has('not_after') && !given.has('ttl')) body.delete('ttl');
   if (given.has('key_type') && !given.has('key_bits')) body.delete('key_bits');

@@ -4,7 +4,7 @@ import { sanitizePath } from '../../client/address.ts';
 import type { Client } from '../../client/client.ts';
 import { command } from '../../command.ts';
 import { Failure, orFail } from '../../failure.ts';
-import { printTree } from '../../output/print.ts';
+import { printResult, printTree } from '../../output/print.ts';
 import { table } from '../../output/table.ts';
 import { mapOf, textOf } from '../../output/tree.ts';
 import { readIssuer, relationOf } from './issuer.ts';
@@ -97,9 +97,8 @@ Usage: {program} pki list-intermediates [options] PARENT [CHILD...]
         );
       }
     }
-    if (terminal.format !== 'table') return printTree(terminal, matches);
-    terminal.output(table([['intermediate', 'match?'], ...[...matches].map((row) => row.map(String))]));
-    return 0;
+    const text = table([['intermediate', 'match?'], ...[...matches].map((row) => row.map(String))]);
+    return printResult(terminal, matches, text);
   },
 });
 

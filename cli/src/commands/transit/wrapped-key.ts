@@ -28,7 +28,7 @@ export async function importKey(call: BaseCall, operation: 'import' | 'import_ve
     throw new Failure(1, 'expected transit path and key name in the form :path:/keys/:name:');
   }
   const key = keyIn(await textOfKey(call, material));
-  const stdin = call.nonInteractive || material === '-' ? undefined : call.host.stdin;
+  const stdin = material === '-' ? undefined : call.stdin;
   const body = await keyValues(stdin, options, 'Failed to parse extra K=V data');
   const client = await call.connect();
   const { terminal } = call;

@@ -1,7 +1,6 @@
 /** `operator deploy generate`: writes the files of a deployment. It opens no connection. */
 import type { Plan } from '@holdfast/server/deploy/plan';
 import { command } from '../../../command.ts';
-import { flags } from '../../../flags/flag.ts';
 import { printTree } from '../../../output/print.ts';
 import { givenDeployment, orRefused, outFlag } from './given.ts';
 
@@ -25,7 +24,7 @@ Usage: {program} operator deploy generate [options] FILE
   certificates from your own CA are missing.
 `,
   output: ['format'],
-  flags: flags({
+  flags: {
     ...outFlag,
     'dry-run': { kind: 'bool', usage: 'Show the changes, and write nothing.' },
     overwrite: {
@@ -39,7 +38,7 @@ Usage: {program} operator deploy generate [options] FILE
       usage:
         'Overrides the refusal of a changed seal, as one step of a seal migration. Risk: without that migration, the nodes no longer unseal.',
     },
-  }),
+  },
   async run({ args, flags: given, terminal }) {
     const { description, folder } = await givenDeployment(args, given.out);
     const { planFiles } = await import('@holdfast/server/deploy/plan');

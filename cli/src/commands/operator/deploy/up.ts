@@ -2,7 +2,6 @@
 
 import { command } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { httpFlags } from '../../../flags/standard-flags.ts';
 import { timeField, timeFlag } from '../dr/backup/client.ts';
 import { pgpKeys } from '../pgp.ts';
@@ -44,7 +43,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
   options do not apply, and VAULT_ADDR, VAULT_NAMESPACE and VAULT_SKIP_VERIFY
   are ignored. Only a rebuild beside a serving primary uses VAULT_TOKEN.
 `,
-  flags: flags({
+  flags: {
     ...outFlag,
     'dry-run': { kind: 'bool', usage: 'Check the nodes and show the plan, without changing anything.' },
     'on-call-holder': {
@@ -71,7 +70,7 @@ Usage: {program} operator deploy up [options] DESCRIPTION
         'With -rebuild of both sites: the cluster to restore, if the destination has backups of several.',
     },
     timeout: { kind: 'duration', default: 180_000, usage: 'How long each step waits for the servers.' },
-  }),
+  },
   async run(call) {
     const unused = [...call.given].find((name) => name in httpFlags && name !== 'non-interactive');
     if (unused !== undefined)

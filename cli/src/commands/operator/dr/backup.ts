@@ -11,8 +11,7 @@ import { OVERRIDES } from '@holdfast/api/overrides';
 import { exactly } from '../../../arguments.ts';
 import { command, group } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
-import { printSecret, printTree } from '../../../output/print.ts';
+import { printResult, printSecret, printTree } from '../../../output/print.ts';
 import { columns, table } from '../../../output/table.ts';
 import { byteSize } from '../raft/snapshot/one-file.ts';
 import {
@@ -76,7 +75,7 @@ Usage: {program} operator dr backup configure [options] NAME [K=V...]
 
   "{program} path-help sys/replication/dr/backup/config/NAME" lists all.
 `,
-  flags: flags({ to: { kind: 'string', usage: 'A directory on the server, or s3://BUCKET/PREFIX.' } }),
+  flags: { to: { kind: 'string', usage: 'A directory on the server, or s3://BUCKET/PREFIX.' } },
   output: ['format'],
   async run(call) {
     const { names, fields } = await splitArguments(call, call.flags.to);
@@ -108,11 +107,8 @@ Usage: {program} operator dr backup delete [options] NAME
     const name = exactly(1, call.args);
     const client = await call.connect();
     await orFail('Error deleting the backup', client.delete(`sys/replication/dr/backup/config/${name}`));
-    if (call.terminal.format !== 'table') return printTree(call.terminal, { deleted: name });
-    call.terminal.output(
-      `Success! Deleted the backup schedule (if it existed): ${name}. Its files are kept.`,
-    );
-    return 0;
+    const text = `Success! Deleted the backup schedule (if it existed): ${name}. Its files are kept.`;
+    return printResult(call.terminal, { deleted: name }, text);
   },
 });
 
@@ -128,13 +124,13 @@ Usage: {program} operator dr backup run [options] [NAME]
       $ {program} operator dr backup run
       $ {program} operator dr backup run -full nightly
 `,
-  flags: flags({
+  flags: {
     full: { kind: 'bool', usage: 'Take a full backup instead of an incremental backup.' },
     'accept-window': {
       kind: 'bool',
       usage: OVERRIDES.acceptWindow,
     },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const client = await call.connect();
@@ -159,7 +155,6 @@ Usage: {program} operator dr backup run [options] [NAME]
     if (row.retention_warning) call.terminal.warn(`WARNING: ${row.retention_warning}`);
     if (call.terminal.format === 'table')
       call.terminal.output(`Success! ${row.url} has every write up to ${row.last_backup}.`);
-    return 0;
   },
 });
 
@@ -215,7 +210,7 @@ Usage: {program} operator dr backup list [options] [NAME] [K=V...]
       $ {program} operator dr backup list
       $ {program} operator dr backup list -from=s3://backups/prod
 `,
-  flags: flags({ ...fromFlag, increments: { kind: 'bool', usage: 'Also list incremental backups.' } }),
+  flags: { ...fromFlag, increments: { kind: 'bool', usage: 'Also list incremental backups.' } },
   output: ['format'],
   async run(call) {
     const client = await call.connect();
@@ -281,8 +276,7 @@ Usage: {program} operator dr backup status [options]
     exactly(0, call.args);
     const status = await statusOf(await withOperationToken(await call.connect(), call));
     const { backups } = status;
-    if (call.terminal.format !== 'table') printTree(call.terminal, status);
-    else call.terminal.output(backups.map(rowText).join('\n\n') || noBackups(call));
+    printResult(call.terminal, status, backups.map(rowText).join('\n\n') || noBackups(call));
     return backups.some(({ last_error, proof }) => last_error !== '' || proof?.passed === false) ? 2 : 0;
   },
 });

@@ -4,7 +4,7 @@ import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../../../arguments.ts';
 import type { Client, Query } from '../../../client/client.ts';
 import { command } from '../../../command.ts';
-import { printTree } from '../../../output/print.ts';
+import { printResult } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { requestData } from './long-work.ts';
 
@@ -25,13 +25,13 @@ Usage: {program} operator dr deleted [options]
   async run(call) {
     exactly(0, call.args);
     const found = await deletionsOf(await call.connect());
-    if (call.terminal.format !== 'table') return printTree(call.terminal, found);
-    call.terminal.output(
+    return printResult(
+      call.terminal,
+      found,
       found.deleted.length === 0
         ? 'No deletion of a mount or namespace is recorded.'
         : deletionsTable(found.deleted),
     );
-    return 0;
   },
 });
 

@@ -6,7 +6,6 @@ import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { wrap } from '../../../output/wrap.ts';
 import { checkName, confirmByName } from './cluster-name.ts';
 import { writersSeenFromHere } from './known-clusters.ts';
@@ -28,7 +27,7 @@ Usage: {program} operator dr demote [options]
   The command refuses unless it finds another primary that is not older than
   this one. To exchange the roles of two healthy sites, use "switchover".
 `,
-  flags: flags({
+  flags: {
     cluster: WORKFLOW_FLAGS.cluster,
     force: {
       kind: 'bool',
@@ -36,7 +35,7 @@ Usage: {program} operator dr demote [options]
         'Overrides the refusal when no newer primary is found. Risk: no cluster serves afterwards, until you promote one.',
     },
     yes: WORKFLOW_FLAGS.yes,
-  }),
+  },
   async run(call) {
     exactly(0, call.args);
     const { terminal, program, flags } = call;

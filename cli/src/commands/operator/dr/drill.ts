@@ -5,9 +5,8 @@ import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { fileCause } from '../../../input/file-cause.ts';
-import { printTree } from '../../../output/print.ts';
+import { printResult } from '../../../output/print.ts';
 import { isList, parseTree, type Tree } from '../../../output/tree.ts';
 import { drillStatus, operationTokenFlag, withOperationToken, withTokenHint } from './drill/client.ts';
 import { readJsonFile } from './drill/json-file.ts';
@@ -47,7 +46,7 @@ Usage: {program} operator dr drill [options]
       [{"path": "secret/data/app", "expect": {"data.data.user": "app"}},
        {"path": "secret/data/payroll", "status": 403}]
 `,
-  flags: flags({
+  flags: {
     ...operationTokenFlag,
     read: { kind: 'list', usage: 'API path that must be readable on the copy. May be given several times.' },
     checks: {
@@ -63,7 +62,7 @@ Usage: {program} operator dr drill [options]
     timeout: { kind: 'duration', default: 600_000, usage: 'Total timeout for all -exec commands.' },
     record: { kind: 'string', usage: 'Write the signed drill record to this file.' },
     cancel: { kind: 'bool', usage: 'Cancel the running drill.' },
-  }),
+  },
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
@@ -87,8 +86,7 @@ Usage: {program} operator dr drill [options]
     );
     await superviseDrill(call, client, { id, commands, token }, timeout);
     const signed = await requestDrData<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`);
-    if (call.terminal.format === 'table') call.terminal.output(recordText(signed.record));
-    else printTree(call.terminal, signed);
+    printResult(call.terminal, signed, recordText(signed.record));
     if (call.flags.record !== '') await save(call.flags.record, signed);
     return signed.record.passed ? 0 : 2;
   },
@@ -139,9 +137,8 @@ async function superviseDrill(
 async function cancel(call: BaseCall, client: Client): Promise<ExitCode> {
   const id = (await drillStatus(client)).running?.id ?? null;
   if (id !== null) await requestDrData(client, 'Error cancelling the drill', 'drill/finish', { id });
-  if (call.terminal.format !== 'table') return printTree(call.terminal, { cancelled: id });
-  call.terminal.output(id === null ? 'No drill is running.' : `Success! Cancelled the drill ${id}.`);
-  return 0;
+  const text = id === null ? 'No drill is running.' : `Success! Cancelled the drill ${id}.`;
+  return printResult(call.terminal, { cancelled: id }, text);
 }
 
 async function save(path: string, signed: SignedDrill): Promise<void> {

@@ -2,7 +2,6 @@
 import { utcOf } from '@holdfast/api/time';
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
-import { flags } from '../../../flags/flag.ts';
 import { type TreeMap, textOf } from '../../../output/tree.ts';
 import { awaitWithProgress, printResponse, rowsOf, rowsTable } from './rows.ts';
 
@@ -24,14 +23,13 @@ Usage: {program} operator dr grace [options]
 
       $ {program} operator dr grace -end
 `,
-  flags: flags({ end: { kind: 'bool', usage: 'End the grace period now.' } }),
+  flags: { end: { kind: 'bool', usage: 'End the grace period now.' } },
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
     if (call.flags.end) await awaitWithProgress(call, 'Error ending the grace period', client.delete(GRACE));
     await printResponse(call, 'Error reading the grace period', client.read(GRACE), graceText);
-    return 0;
   },
 });
 

@@ -4,17 +4,17 @@
  */
 import type { Topology } from '@holdfast/api/history';
 import { exactly } from '../../../arguments.ts';
-import type { Client, Query } from '../../../client/client.ts';
+import type { Query } from '../../../client/client.ts';
+import type { BaseCall } from '../../../command.ts';
 import { command, type ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { goValue } from '../../../output/go-format.ts';
 import { printSecret } from '../../../output/print.ts';
 import { columns, table } from '../../../output/table.ts';
-import { isList, mapOf, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
-import type { Terminal } from '../../../terminal.ts';
+import { type TreeMap, textOf } from '../../../output/tree.ts';
 import { autoFailoverRows } from './auto-failover/print.ts';
 import { toPlain } from './responses.ts';
+import { rowsOf } from './rows.ts';
 
 export const drEvents = command({
   name: 'operator dr events',
@@ -28,23 +28,17 @@ Usage: {program} operator dr events [options]
 
       $ {program} operator dr events -limit=20
 `,
-  flags: flags({ limit: { kind: 'int', default: 100, usage: 'Number of recent events to show.' } }),
+  flags: { limit: { kind: 'int', default: 100, usage: 'Number of recent events to show.' } },
   output: ['format'],
   run: (call) =>
-    show(
-      call,
-      'events',
-      { limit: String(call.flags.limit) },
-      {
-        header: ['Time', 'Level', 'Event'],
-        rows: (data) =>
-          mapsOf(data.get('events')).map((event) => [
-            timeOf(event, 'time'),
-            ...cells(event, 'level', 'text'),
-          ]),
-        empty: 'This cluster has recorded no events.',
-      },
-    ),
+    show(call, {
+      name: 'events',
+      query: { limit: String(call.flags.limit) },
+      header: ['Time', 'Level', 'Event'],
+      rows: (data) =>
+        rowsOf(data.get('events')).map((event) => [timeOf(event, 'time'), ...cells(event, 'level', 'text')]),
+      empty: 'This cluster has recorded no events.',
+    }),
 });
 
 export const drLag = command({
@@ -59,26 +53,23 @@ Usage: {program} operator dr lag [options]
 
       $ {program} operator dr lag -window=6h
 `,
-  flags: flags({ window: { kind: 'duration', default: 3_600_000, usage: 'Time window, from 1m to 48h.' } }),
+  flags: { window: { kind: 'duration', default: 3_600_000, usage: 'Time window, from 1m to 48h.' } },
   output: ['format'],
   run: (call) =>
-    show(
-      call,
-      'lag',
-      { window: `${call.flags.window}ms` },
-      {
-        header: ['Secondary', 'Time', 'Seconds', 'WAL Entries', 'Connected'],
-        rows: (data) =>
-          mapsOf(data.get('standbys')).flatMap((standby) =>
-            mapsOf(standby.get('points')).map((point) => [
-              textOf(standby.get('name')),
-              timeOf(point, 'time'),
-              ...cells(point, 'lag_seconds', 'lag_records', 'connected'),
-            ]),
-          ),
-        empty: 'No replication lag was recorded in that window.',
-      },
-    ),
+    show(call, {
+      name: 'lag',
+      query: { window: `${call.flags.window}ms` },
+      header: ['Secondary', 'Time', 'Seconds', 'WAL Entries', 'Connected'],
+      rows: (data) =>
+        rowsOf(data.get('standbys')).flatMap((standby) =>
+          rowsOf(standby.get('points')).map((point) => [
+            textOf(standby.get('name')),
+            timeOf(point, 'time'),
+            ...cells(point, 'lag_seconds', 'lag_records', 'connected'),
+          ]),
+        ),
+      empty: 'No replication lag was recorded in that window.',
+    }),
 });
 
 export const drTopology = command({
@@ -96,40 +87,34 @@ Usage: {program} operator dr topology [options]
 `,
   output: ['format'],
   run: (call) =>
-    show(
-      call,
-      'topology',
-      {},
-      {
-        header: ['Cluster', 'State', 'Connected', 'Behind', 'Last Verified', 'Nodes'],
-        rows: (data) =>
-          mapsOf(data.get('clusters')).map((cluster) => [
-            ...cells(cluster, 'cluster_name', 'state', 'connected'),
-            behindOf(cluster),
-            timeOf(cluster, 'equality_proved'),
-            mapsOf(cluster.get('nodes'))
-              .map((node) => cells(node, 'address', 'state').join(' ').trim())
-              .join(', '),
-          ]),
-        empty: 'This cluster is not part of a replication set.',
-        footer: (data) => columns(autoFailoverRows(toPlain<Topology>(data).auto_failover)),
-      },
-    ),
+    show(call, {
+      name: 'topology',
+      header: ['Cluster', 'State', 'Connected', 'Behind', 'Last Verified', 'Nodes'],
+      rows: (data) =>
+        rowsOf(data.get('clusters')).map((cluster) => [
+          ...cells(cluster, 'cluster_name', 'state', 'connected'),
+          behindOf(cluster),
+          timeOf(cluster, 'equality_proved'),
+          rowsOf(cluster.get('nodes'))
+            .map((node) => cells(node, 'address', 'state').join(' ').trim())
+            .join(', '),
+        ]),
+      empty: 'This cluster is not part of a replication set.',
+      footer: (data) => columns(autoFailoverRows(toPlain<Topology>(data).auto_failover)),
+    }),
 });
 
 type Listing = {
+  /** The path below sys/replication/dr/. */
+  readonly name: string;
+  readonly query?: Query;
   readonly header: readonly string[];
   readonly rows: (data: TreeMap) => readonly (readonly string[])[];
   readonly empty: string;
   readonly footer?: (data: TreeMap) => string;
 };
 
-async function show(
-  call: { readonly args: readonly string[]; readonly terminal: Terminal; connect(): Promise<Client> },
-  name: string,
-  query: Query,
-  listing: Listing,
-): Promise<ExitCode> {
+async function show(call: BaseCall, { name, query, ...listing }: Listing): Promise<ExitCode> {
   exactly(0, call.args);
   const path = `sys/replication/dr/${name}`;
   const secret = await orFail(`Error reading ${path}`, (await call.connect()).read(path, query));
@@ -147,10 +132,6 @@ function behindOf(cluster: TreeMap): string {
   if (cluster.get('connected') === false) return 'unknown';
   const [records = '', seconds = ''] = cells(cluster, 'lag_records', 'lag_seconds');
   return records || (seconds && `${seconds}s`);
-}
-
-function mapsOf(list: Tree | undefined): readonly TreeMap[] {
-  return isList(list) ? list.map(mapOf) : [];
 }
 
 function cells(row: TreeMap, ...names: readonly string[]): readonly string[] {

@@ -4,7 +4,7 @@ import { HOOK_EVENT_TYPES, HOOK_TIMEOUT_MS_MAX, type HooksStatus, type HooksTest
 import { atMostOne, exactly } from '../../../arguments.ts';
 import { command, group } from '../../../command.ts';
 import { orFail } from '../../../failure.ts';
-import { printData } from '../../../output/print.ts';
+import { printData, printResult } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { operationTokenFlag, withOperationToken, withTokenHint } from './drill/client.ts';
 import { requestDr } from './responses.ts';
@@ -94,8 +94,7 @@ Usage: {program} operator dr hooks test [options] [NAME]
       client,
       orFail('Error testing the hooks', requestDr<HooksTest>(longTimeoutClient, 'hooks/test', { name })),
     );
-    if (call.terminal.format === 'table') call.terminal.output(resultText(tested));
-    else printData(call.terminal, tested);
+    printResult(call.terminal, tested, resultText(tested));
     return tested.ok ? 0 : 2;
   },
 });

@@ -3,8 +3,7 @@ import { atMostOne } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
-import { printData } from '../../../output/print.ts';
+import { printResult } from '../../../output/print.ts';
 import { requestDr } from './responses.ts';
 import { secretOf } from './secret-flag.ts';
 
@@ -27,7 +26,7 @@ Usage: {program} operator dr lost-rekey [options] [KEY]
 
       $ {program} operator dr lost-rekey -confirm
 `,
-  flags: flags({
+  flags: {
     'carry-over': { kind: 'bool', usage: "Apply this cluster's rekey to the new primary." },
     confirm: { kind: 'bool', usage: "Discard the rekey. Requires a quorum of the new primary's key shares." },
     'primary-token': {
@@ -35,7 +34,7 @@ Usage: {program} operator dr lost-rekey [options] [KEY]
       usage:
         'With -carry-over: token of the new primary; "-" reads a line from stdin. The default is your token.',
     },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const { confirm, 'carry-over': carries, 'primary-token': given } = call.flags;
@@ -55,9 +54,8 @@ Usage: {program} operator dr lost-rekey [options] [KEY]
       state = await confirmShares(call, client, state, key);
     }
     const isConfirming = confirm && state.state === 'open';
-    if (call.terminal.format !== 'table') printData(call.terminal, state);
-    else
-      call.terminal.output(isConfirming ? `${progressOf(state)}. More holders must confirm.` : state.summary);
+    const text = isConfirming ? `${progressOf(state)}. More holders must confirm.` : state.summary;
+    printResult(call.terminal, state, text);
     return state.state === 'open' && !confirm ? 2 : 0;
   },
 });

@@ -13,7 +13,6 @@ import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn, isStatusClosed } from '../../../client/dr-status.ts';
 import { type BaseCall, command } from '../../../command.ts';
 import { Failure, orFail, RequestError } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { confirm, isAtTerminal } from '../../../input/confirmation.ts';
 import { askForAnswer } from '../../../input/hidden.ts';
 import { printWarnings } from '../../../output/print.ts';
@@ -65,7 +64,7 @@ Usage: {program} operator dr promote [options]
   another cluster is active, the command names it and asks for confirmation;
   in a script it only warns. It also shows failed host checks.
 `,
-  flags: flags({
+  flags: {
     'dr-token': {
       kind: 'string',
       usage: 'DR operation token or batch token to use; "-" reads it from stdin.',
@@ -77,7 +76,7 @@ Usage: {program} operator dr promote [options]
     'primary-cluster-addr': { kind: 'string', usage: 'Cluster address that secondaries connect to.' },
     ...WITHOUT_WITNESS_FLAG,
     yes: { kind: 'bool', usage: 'Skip the confirmation prompts. Warnings are still shown.' },
-  }),
+  },
   async run(call) {
     exactly(0, call.args);
     const client = await call.connect();
@@ -115,7 +114,6 @@ Usage: {program} operator dr promote [options]
     const promoted = await waitForPrimary(token.reader);
     const epoch = promoted.epoch?.counter ?? 'n/a';
     call.terminal.output(`Success! This cluster is the primary, in epoch ${epoch}.`);
-    return 0;
   },
 });
 

@@ -1,7 +1,7 @@
 /** `operator dr replace-original`: a copy takes the place of the cluster that it was copied from. */
 
 import { command } from '../../../command.ts';
-import { printTree } from '../../../output/print.ts';
+import { printResult } from '../../../output/print.ts';
 import { requestDrData } from './long-work.ts';
 
 export const drReplaceOriginal = command({
@@ -18,7 +18,6 @@ Usage: {program} operator dr replace-original [options]
 
       $ {program} operator dr replace-original
 `,
-  flags: {},
   output: ['format'],
   async run(call) {
     const done = await requestDrData<{ was_copy: boolean }>(
@@ -27,10 +26,9 @@ Usage: {program} operator dr replace-original [options]
       'replace-original',
       {},
     );
-    if (call.terminal.format !== 'table') return printTree(call.terminal, done);
-    call.terminal.output(
-      done.was_copy ? 'Success! This cluster has replaced its original.' : 'This cluster is not a copy.',
-    );
-    return 0;
+    const text = done.was_copy
+      ? 'Success! This cluster has replaced its original.'
+      : 'This cluster is not a copy.';
+    return printResult(call.terminal, done, text);
   },
 });

@@ -6,8 +6,7 @@ import { exactly } from '../../../arguments.ts';
 import type { Client } from '../../../client/client.ts';
 import { type BaseCall, command, type ExitCode } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
-import { printData } from '../../../output/print.ts';
+import { printData, printResult } from '../../../output/print.ts';
 import { table } from '../../../output/table.ts';
 import { watch } from './long-work.ts';
 import { requestDr } from './responses.ts';
@@ -29,7 +28,7 @@ Usage: {program} operator dr report [options] [ID]
       $ {program} operator dr report
       $ {program} operator dr report -list
 `,
-  flags: flags({ list: { kind: 'bool', usage: 'List all reports of the replication set.' } }),
+  flags: { list: { kind: 'bool', usage: 'List all reports of the replication set.' } },
   output: ['format'],
   async run(call) {
     if (call.flags.list) exactly(0, call.args);
@@ -69,9 +68,7 @@ Usage: {program} operator dr report [options] [ID]
 });
 
 export function printReport({ terminal }: BaseCall, report: Pick<Report, 'text'>): ExitCode {
-  if (terminal.format !== 'table') return printData(terminal, report);
-  terminal.output(report.text);
-  return 0;
+  return printResult(terminal, report, report.text);
 }
 
 /**

@@ -11,7 +11,6 @@ import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
 import { Failure } from '../../../failure.ts';
 import { durationText } from '../../../flags/duration.ts';
-import { flags } from '../../../flags/flag.ts';
 import { columns } from '../../../output/table.ts';
 import { textsOf } from '../../../output/tree.ts';
 import { toPlain } from './responses.ts';
@@ -40,10 +39,10 @@ Usage: {program} operator dr safety [options] [MOUNT...]
 
       $ {program} operator dr safety -suspend secret/ auth/userpass/
 `,
-  flags: flags({
+  flags: {
     resume: { kind: 'bool', usage: 'End a suspension now.' },
     suspend: { kind: 'bool', usage: OVERRIDES.suspend },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const { resume, suspend } = call.flags;
@@ -64,7 +63,6 @@ Usage: {program} operator dr safety [options] [MOUNT...]
         `The suspension covers only ${textsOf(data.get('suspended_mounts')).join(', ')}`,
       rowsTable(rowsOf(data.get('mounts')), { path: 'Mount', durability: 'Durability' }),
     ]);
-    return 0;
   },
 });
 

@@ -64,7 +64,7 @@ Usage: {program} operator dr source enable -source-address=ADDRESS [options]
 
       $ {program} write -f sys/replication/dr/secondary/disable
 `,
-  flags: flags({ ...SETTINGS_FLAGS, ...yesFlag }),
+  flags: { ...SETTINGS_FLAGS, ...yesFlag },
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
@@ -171,13 +171,11 @@ Usage: {program} operator dr source key [options]
 
       $ {program} operator dr source key
 `,
-  flags: flags({ reset: { kind: 'bool', usage: 'Discard the shares submitted so far.' } }),
+  flags: { reset: { kind: 'bool', usage: 'Discard the shares submitted so far.' } },
   output: ['format'],
   async run(call) {
-    const {
-      terminal,
-      flags: { reset },
-    } = call;
+    const { terminal } = call;
+    const { reset } = call.flags;
     const how = 'Enter the key share at the prompt, or pipe it to stdin.';
     if (call.args.length > 0) throw new Failure(1, `The command takes no arguments. ${how}`);
     const client = await call.connect();

@@ -6,13 +6,11 @@ import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
 import { ApiError } from '../../../client/errors.ts';
 import { command } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { confirm, yesFlag } from '../../../input/confirmation.ts';
-import { goValue } from '../../../output/go-format.ts';
 import { printSecret } from '../../../output/print.ts';
-import { table } from '../../../output/table.ts';
-import { isList, isMap, type Tree } from '../../../output/tree.ts';
+import { isList } from '../../../output/tree.ts';
 import { dropQuestion } from '../../replacements.ts';
+import { rowsOf, rowsTable } from './rows.ts';
 import { DR_TOKEN_FLAG } from './secret-flag.ts';
 import { strandedElsewhere } from './status.ts';
 import { strandedClient } from './stranded/client.ts';
@@ -50,12 +48,12 @@ Usage: {program} operator dr stranded [options] [ID]
       $ token=$({program} operator dr token)
       $ {program} operator dr stranded -dr-token="$token"
 `,
-  flags: flags({
+  flags: {
     'dr-token': DR_TOKEN_FLAG,
     drop: { kind: 'bool', usage: 'Permanently delete the stranded set.' },
     force: { kind: 'bool', usage: OVERRIDES.dropStranded },
     ...yesFlag,
-  }),
+  },
   output: ['format'],
   async run(call) {
     const id = atMostOne(call.args, '0-1');
@@ -83,7 +81,9 @@ Usage: {program} operator dr stranded [options] [ID]
       call.terminal.output(id === '' ? await noSets(client) : 'The stranded set contains no changes.');
       return 0;
     }
-    call.terminal.output(rowsTable(rows));
+    // One column per field, in the order in which the server names them.
+    const names = rowsOf(rows).flatMap((row) => [...row.keys()]);
+    call.terminal.output(rowsTable(rowsOf(rows), Object.fromEntries(names.map((name) => [name, name]))));
     return 0;
   },
 });
@@ -106,13 +106,4 @@ async function noSets(client: Client): Promise<string> {
     `There are no stranded writes${elsewhere.length === 0 && status !== undefined ? '' : ' here'}.`,
     ...elsewhere,
   ].join('\n');
-}
-
-/** One column per field, in the order in which the server names them. */
-function rowsTable(rows: readonly Tree[]): string {
-  const maps = rows.filter(isMap);
-  const names = [...new Set(maps.flatMap((row) => [...row.keys()]))];
-  const cell = (value: Tree | undefined): string =>
-    value === undefined || value === null ? '' : goValue(value);
-  return table([names, ...maps.map((row) => names.map((name) => cell(row.get(name))))]);
 }

@@ -1,8 +1,7 @@
 /** `operator dr token`: generates a DR operation token from a quorum of key shares, in one command. */
 import { exactly } from '../../../arguments.ts';
 import { command } from '../../../command.ts';
-import { flags } from '../../../flags/flag.ts';
-import { printData } from '../../../output/print.ts';
+import { printResult } from '../../../output/print.ts';
 import { generateOperationToken } from './generate-token.ts';
 
 export const drToken = command({
@@ -29,13 +28,10 @@ Usage: {program} operator dr token [options]
   If the key holders are on different machines, use "operator generate-root
   -dr-token".
 `,
-  flags: flags({}),
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
     const token = await generateOperationToken(call, await call.connect());
-    if (call.terminal.format !== 'table') return printData(call.terminal, new Map([['token', token]]));
-    call.terminal.output(token);
-    return 0;
+    return printResult(call.terminal, new Map([['token', token]]), token);
   },
 });

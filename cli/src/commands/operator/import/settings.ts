@@ -18,24 +18,37 @@ export const ROTATED_BY_SOURCE =
 /** A placeholder for a hidden secret that a configuration requires. */
 export const HIDDEN = 'left-at-the-old-server';
 
-/** Returns the section for the items of an endpoint such as `roles/{name}`. */
-export function namedSection(context: ImportContext, endpoint: Endpoint, adapt?: Adapt): Section {
-  const folder = endpoint.path.replace(/\{.*/, '');
+/** An item as the source shows it at `path`, which includes the mount. */
+export type Listed = { readonly name: string; readonly path: string; readonly shown: TreeMap };
+
+/** Makes the item of what the source shows. Undefined skips it. */
+type ItemOf = (context: ImportContext, listed: Listed) => Promise<Item | undefined>;
+
+/** Returns the section for the items that the source lists in a folder, or in that of an endpoint such as `roles/{name}`. */
+export function listedSection(context: ImportContext, place: Endpoint | string, itemOf: ItemOf): Section {
+  const folder = typeof place === 'string' ? place : place.path.replace(/\{.*/, '');
   return {
     folder,
     names: () => context.source.list(context.mount + folder),
-    load: (name) => itemOf(context, endpoint, folder, name, adapt),
+    async load(name) {
+      const shown = await readListed(context, folder + name);
+      return shown && itemOf(context, { name, path: context.mount + folder + name, shown });
+    },
   };
+}
+
+/** Returns the section for the items of an endpoint, which are written as they are read. */
+export function namedSection(context: ImportContext, endpoint: Endpoint, adapt?: Adapt): Section {
+  return listedSection(context, endpoint, settingsItem(endpoint, adapt));
 }
 
 /** Returns the section for the single item of an endpoint such as `config`. */
 export function singleSection(context: ImportContext, endpoint: Endpoint, adapt?: Adapt): Section {
   const { path } = endpoint;
   return {
-    folder: '',
+    ...listedSection(context, '', settingsItem(endpoint, adapt)),
     kind: path,
     names: async () => ((await context.source.read(context.mount + path)) ? [path] : []),
-    load: (name) => itemOf(context, endpoint, '', name, adapt),
     isBuiltIn: () => true,
     remove: async () => endpoint.operations.delete && context.target.delete(context.mount + path),
   };
@@ -125,17 +138,11 @@ export function checkSettings(context: ImportContext, endpoint: Endpoint, path: 
   bodyOf(context, endpoint, path, data);
 }
 
-async function itemOf(
-  context: ImportContext,
-  endpoint: Endpoint,
-  folder: string,
-  name: string,
-  adapt: Adapt = (data) => data,
-): Promise<Item | undefined> {
-  const path = context.mount + folder + name;
-  const data = await readListed(context, folder + name);
-  const content = data && (await adapt(data, name));
-  if (content === undefined) return undefined;
-  const body = bodyOf(context, endpoint, path, content);
-  return { content, write: () => context.target.write(path, body) };
+function settingsItem(endpoint: Endpoint, adapt: Adapt = (data) => data): ItemOf {
+  return async (context, { name, path, shown }) => {
+    const content = await adapt(shown, name);
+    if (content === undefined) return undefined;
+    const body = bodyOf(context, endpoint, path, content);
+    return { content, write: () => context.target.write(path, body) };
+  };
 }

@@ -97,11 +97,11 @@ Usage: {program} operator performance filter set [options] -mode=MODE ID PATH...
 
       $ {program} operator performance filter set -mode=allow us app/ auth/oidc/
 `,
-  flags: flags({
+  flags: {
     ...DRY_RUN,
     ...yesFlag,
     mode: { kind: 'string', usage: 'Required. "allow" replicates only the paths, "deny" all other mounts.' },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const { mode, 'dry-run': dryRun } = call.flags;

@@ -37,7 +37,6 @@ Usage: {program} operator performance status [options]
         status.secondaries.length > 0 &&
         table([SECONDARY_HEADER, ...status.secondaries.map(secondaryRow)]),
     ]);
-    return 0;
   },
 });
 

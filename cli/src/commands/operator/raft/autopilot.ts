@@ -23,6 +23,8 @@ Usage: {program} operator raft autopilot <subcommand> [options] [args]
 `,
 });
 
+const CONFIGURATION = 'sys/storage/raft/autopilot/configuration';
+
 /** Settings by their titles in the table. */
 const TITLES = {
   cleanup_dead_servers: 'Cleanup Dead Servers',
@@ -48,8 +50,7 @@ Usage: {program} operator raft autopilot get-config [options]
   output: ['format'],
   async run(call) {
     exactly(0, call.args);
-    const path = 'sys/storage/raft/autopilot/configuration';
-    const asked = readWithDrToken(call, path);
+    const asked = readWithDrToken(call, CONFIGURATION);
     const data = (await orFail('Error reading the autopilot configuration', asked))?.data;
     if (data === undefined) throw new Failure(2, 'data from server response is empty');
     if (call.terminal.format !== 'table') return printTree(call.terminal, data);
@@ -100,20 +101,17 @@ Usage: {program} operator raft autopilot set-config [options]
   async run(call) {
     exactly(0, call.args);
     const given = call.flags;
-    const cleanup = given['cleanup-dead-servers'];
-    const migration = given['disable-upgrade-migration'];
     const duration = (ms: number) => (ms > 0 ? durationText(ms) : undefined);
     const settings = {
-      cleanup_dead_servers: cleanup,
+      cleanup_dead_servers: given['cleanup-dead-servers'],
       max_trailing_logs: given['max-trailing-logs'] || undefined,
       min_quorum: given['min-quorum'] || undefined,
       last_contact_threshold: duration(given['last-contact-threshold']),
       dead_server_last_contact_threshold: duration(given['dead-server-last-contact-threshold']),
       server_stabilization_time: duration(given['server-stabilization-time']),
-      disable_upgrade_migration: migration,
+      disable_upgrade_migration: given['disable-upgrade-migration'],
     };
-    const path = 'sys/storage/raft/autopilot/configuration';
-    const written = writeWithDrToken(call, path, settings);
+    const written = writeWithDrToken(call, CONFIGURATION, settings);
     const secret = await orFail('Error writing the autopilot configuration', written);
     return secret === undefined ? 0 : printSecret(call.terminal, secret);
   },

@@ -5,7 +5,6 @@ import { type FileHandle, open, rename, unlink } from 'node:fs/promises';
 import { messageOf } from '@holdfast/api/values';
 import { command, group } from '../../../command.ts';
 import { Failure, orFail } from '../../../failure.ts';
-import { flags } from '../../../flags/flag.ts';
 import { fileCause } from '../../../input/file-cause.ts';
 import { printTree } from '../../../output/print.ts';
 import { byteSize, oneFile, type Progress, progressOf } from './snapshot/one-file.ts';
@@ -58,7 +57,6 @@ Usage: {program} operator raft snapshot save [options] <snapshot_file>
     } finally {
       progress.end();
     }
-    return 0;
   },
 });
 
@@ -114,7 +112,7 @@ Usage: {program} operator raft snapshot inspect [options] <snapshot_file>
 
       $ {program} operator raft snapshot inspect backup.snap
 `,
-  flags: flags({
+  flags: {
     details: { kind: 'bool', default: true, usage: 'Show key counts and sizes by prefix.' },
     depth: {
       kind: 'int',
@@ -122,7 +120,7 @@ Usage: {program} operator raft snapshot inspect [options] <snapshot_file>
       usage: 'With -details: number of key segments to group by; 0 shows every key.',
     },
     filter: { kind: 'string', usage: 'With -details: count only keys with this prefix.' },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const { details, depth, filter } = call.flags;

@@ -4,7 +4,6 @@ import { atMostOne } from '../../../../arguments.ts';
 import type { Client, Query } from '../../../../client/client.ts';
 import { type BaseCall, command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
-import { flags } from '../../../../flags/flag.ts';
 import { printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import { compareBytes } from '../../../../output/tree.ts';
@@ -24,11 +23,11 @@ Usage: {program} operator dr backup changes [options] [PREFIX]
       $ {program} operator dr backup changes -time="03:12 UTC"
       $ {program} operator dr backup changes -time="1h ago" -created=false secret/
 `,
-  flags: flags({
+  flags: {
     ...sourceFlags,
     created: { kind: 'bool', default: true, usage: 'Also list paths that were created since then.' },
     limit: { kind: 'int', default: 10_000, usage: 'Maximum number of paths to list.' },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const prefix = atMostOne(call.args, '0-1').replace(/^\/+/, '');

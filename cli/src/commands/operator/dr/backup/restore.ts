@@ -4,7 +4,6 @@ import type { BackupRestored } from '@holdfast/api/backup';
 import { OVERRIDES } from '@holdfast/api/overrides';
 import type { Client } from '../../../../client/client.ts';
 import { type BaseCall, command } from '../../../../command.ts';
-import { flags } from '../../../../flags/flag.ts';
 import { confirm, yesFlag } from '../../../../input/confirmation.ts';
 import { printTree } from '../../../../output/print.ts';
 import { restoreQuestion } from '../../../replacements.ts';
@@ -56,7 +55,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
 
   A bucket takes the same variables and settings as in "configure".
 `,
-  flags: flags({
+  flags: {
     from: { ...fromFlag.from, nonEmpty: true },
     ...timeFlag,
     file: {
@@ -70,7 +69,7 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
     'replace-original': { kind: 'bool', usage: OVERRIDES.replaceOriginal },
     'dry-run': { kind: 'bool', usage: 'Show what would be restored, and change nothing.' },
     ...yesFlag,
-  }),
+  },
   output: ['format'],
   async run(call) {
     const { from, time, file, force, 'dry-run': dry_run } = call.flags;

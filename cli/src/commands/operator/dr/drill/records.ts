@@ -5,8 +5,7 @@ import type { SignedReport } from '@holdfast/api/report';
 import { atMostOne, exactly } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { Failure } from '../../../../failure.ts';
-import { flags } from '../../../../flags/flag.ts';
-import { printTree } from '../../../../output/print.ts';
+import { printResult, printTree } from '../../../../output/print.ts';
 import { table } from '../../../../output/table.ts';
 import { requestDrData } from '../long-work.ts';
 import { drillStatus, operationTokenFlag, withOperationToken, withTokenHint } from './client.ts';
@@ -37,9 +36,7 @@ Usage: {program} operator dr drill list [options] [ID]
         client,
         requestDrData<SignedDrill>(client, 'Error reading the record', `drill/record/${id}`),
       );
-      if (terminal.format !== 'table') return printTree(terminal, signed);
-      terminal.output(recordText(signed.record));
-      return 0;
+      return printResult(terminal, signed, recordText(signed.record));
     }
     const status = await drillStatus(client);
     if (terminal.format !== 'table') return printTree(terminal, status);
@@ -77,10 +74,10 @@ Usage: {program} operator dr drill verify [options] FILE
       $ {program} operator dr drill verify drill.json
       $ {program} operator dr drill verify -public-key=MCowBQYD... drill.json
 `,
-  flags: flags({
+  flags: {
     ...operationTokenFlag,
     'public-key': { kind: 'string', nonEmpty: true, usage: 'The key that "operator dr drill list" shows.' },
-  }),
+  },
   output: ['format'],
   async run(call) {
     const path = exactly(1, call.args);
@@ -103,7 +100,6 @@ Usage: {program} operator dr drill verify [options] FILE
         2,
         'The signature is NOT valid: the record was modified, or signed with another key.',
       );
-    return 0;
   },
 });
 

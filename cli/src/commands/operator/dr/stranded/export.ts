@@ -2,7 +2,6 @@
 import { atMostOne } from '../../../../arguments.ts';
 import { command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
-import { flags } from '../../../../flags/flag.ts';
 import { compactJson } from '../../../../output/json.ts';
 import { isList, numberOf } from '../../../../output/tree.ts';
 import { DR_TOKEN_FLAG } from '../secret-flag.ts';
@@ -25,10 +24,10 @@ Usage: {program} operator dr stranded export [options] [ID]
   The output contains secrets. A primary requires the sudo capability. A DR
   secondary requires -dr-token with a token from "operator dr token".
 `,
-  flags: flags({
+  flags: {
     'dr-token': DR_TOKEN_FLAG,
     id: { kind: 'string', usage: 'ID of the stranded set, as listed by "operator dr stranded".' },
-  }),
+  },
   async run(call) {
     const argument = atMostOne(call.args, '0-1');
     if (argument !== '' && call.flags.id !== '')
@@ -45,6 +44,5 @@ Usage: {program} operator dr stranded export [options] [ID]
       const next = secret.data?.get('next_index');
       from = next === null || next === undefined ? '' : String(numberOf(next));
     }
-    return 0;
   },
 });

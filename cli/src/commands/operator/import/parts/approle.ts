@@ -10,22 +10,23 @@ import { pick, plus, without } from '../fields.ts';
 import { inParallel } from '../parallel.ts';
 import type { RawStorage } from '../raw-storage.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
-import { bodyOf, namedSection, readListed, withCappedPeriod } from '../settings.ts';
+import type { Listed } from '../settings.ts';
+import { bodyOf, listedSection, withCappedPeriod } from '../settings.ts';
 
 const NS_PER_S = 1e9;
 
 export async function* approle(context: ImportContext): AsyncIterable<Section> {
-  const roles = namedSection(context, approleRole);
-  yield { ...roles, load: (name) => roleOf(context, name) };
+  const roles = listedSection(context, approleRole, roleOf);
+  yield roles;
   if (context.raw === undefined) return;
   for (const role of await roles.names()) yield secretIds(context, context.raw, role);
 }
 
-async function roleOf(context: ImportContext, name: string): Promise<Item | undefined> {
+async function roleOf(
+  context: ImportContext,
+  { name, path, shown: role }: Listed,
+): Promise<Item | undefined> {
   const { source, target, report } = context;
-  const path = `${context.mount}role/${name}`;
-  const role = await readListed(context, `role/${name}`);
-  if (role === undefined) return undefined;
   if (context.raw === undefined && (await source.list(`${path}/secret-id`)).length > 0) {
     report.note(
       `${path}/secret-id`,

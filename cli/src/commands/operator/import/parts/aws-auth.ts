@@ -16,7 +16,8 @@ import { sysImportAwsInstance, sysImportAwsRole } from '@holdfast/api/endpoints/
 import { pick, plus } from '../fields.ts';
 import type { RawStorage } from '../raw-storage.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
-import { bodyOf, namedSection, readListed, restricting, singleSection } from '../settings.ts';
+import type { Listed } from '../settings.ts';
+import { bodyOf, listedSection, namedSection, restricting, singleSection } from '../settings.ts';
 
 const ACCESS_LIST = 'identity-accesslist/';
 const RAW_DENY_LIST = 'blacklist/roletag/';
@@ -48,14 +49,14 @@ export function* awsAuth(context: ImportContext): Iterable<Section> {
   yield restricting(accessList(context));
   // The deny list matters only with sys/raw: without the roles' HMAC keys, no old tag is valid here.
   if (raw !== undefined) yield restricting(denyList(context, raw));
-  yield { ...namedSection(context, awsAuthRole), load: (name) => roleOf(context, name) };
+  yield listedSection(context, awsAuthRole, roleOf);
 }
 
-async function roleOf(context: ImportContext, name: string): Promise<Item | undefined> {
+async function roleOf(
+  context: ImportContext,
+  { name, path, shown: role }: Listed,
+): Promise<Item | undefined> {
   const { target, raw, report, mount } = context;
-  const path = `${mount}role/${name}`;
-  const role = await readListed(context, `role/${name}`);
-  if (role === undefined) return undefined;
   if (role.get('role_tag') && raw === undefined)
     report.note(path, 'the key of its role tags is not readable; generate new tags, or use -source-raw');
   const content = plus(role, { hmac_key: (await raw?.json(`role/${name}`))?.get('hmac_key') });
@@ -64,18 +65,14 @@ async function roleOf(context: ImportContext, name: string): Promise<Item | unde
 }
 
 function accessList(context: ImportContext): Section {
-  const { source, target, mount } = context;
+  const { target, mount } = context;
   // Only these fields are compared, because logins and renewals change the times on both servers.
   const lasting = ['client_nonce', 'disallow_reauthentication', 'pending_time'];
   return {
-    folder: ACCESS_LIST,
-    names: () => source.list(mount + ACCESS_LIST),
-    async load(id) {
-      const entry = await readListed(context, ACCESS_LIST + id);
-      if (entry === undefined) return undefined;
+    ...listedSection(context, ACCESS_LIST, async (_, { name: id, shown: entry }) => {
       const body = plus(pick(entry, Object.keys(sysImportAwsInstance.fields)), { mount, instance_id: id });
       return { content: pick(entry, lasting), write: () => target.write('sys/import/aws-instance', body) };
-    },
+    }),
     async present(id) {
       const entry = await target.read(mount + ACCESS_LIST + id);
       return entry && pick(entry, lasting);

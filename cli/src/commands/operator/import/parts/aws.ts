@@ -6,11 +6,12 @@ import { awsLeaseConfig, awsRole, awsRootConfig, awsStaticRole } from '@holdfast
 import type { TreeMap } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
+import type { Listed } from '../settings.ts';
 import {
   bodyOf,
+  listedSection,
   namedSection,
   ROTATED_BY_SOURCE,
-  readListed,
   restricting,
   singleSection,
 } from '../settings.ts';
@@ -25,7 +26,7 @@ const LEGACY_TYPES = 'iam_user,federation_token';
 export function* aws(context: ImportContext): Iterable<Section> {
   yield restricting(singleSection(context, awsRootConfig, (shown) => rootOf(context, shown)));
   yield restricting(singleSection(context, awsLeaseConfig));
-  yield { ...namedSection(context, awsRole), load: (name) => roleOf(context, name) };
+  yield listedSection(context, awsRole, roleOf);
   yield namedSection(context, awsStaticRole, async (role, name) => {
     const { source, report, mount } = context;
     report.note(`${mount}static-roles/${name}`, ROTATED_BY_SOURCE);
@@ -58,10 +59,7 @@ async function rootOf({ raw, report, mount }: ImportContext, shown: TreeMap): Pr
   });
 }
 
-async function roleOf(context: ImportContext, name: string): Promise<Item | undefined> {
-  const path = `${context.mount}roles/${name}`;
-  const content = await readListed(context, `roles/${name}`);
-  if (content === undefined) return undefined;
+async function roleOf(context: ImportContext, { path, shown: content }: Listed): Promise<Item | undefined> {
   const body = bodyOf(context, awsRole, path, content);
   if (content.get('credential_type') !== LEGACY_TYPES)
     return { content, write: () => context.target.write(path, body) };

@@ -14,33 +14,25 @@ import { howToInstall } from '@holdfast/api/known-plugins';
 import { mapOf, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
-import { bodyOf, HIDDEN, namedSection, ROTATED_BY_SOURCE, readListed } from '../settings.ts';
+import type { Listed } from '../settings.ts';
+import { bodyOf, HIDDEN, listedSection, namedSection, ROTATED_BY_SOURCE } from '../settings.ts';
 
 export function* database(context: ImportContext): Iterable<Section> {
   const lacking = new Set<string>();
-  yield {
-    ...namedSection(context, databaseConnection),
-    load: (name) => connectionOf(context, name, lacking),
-  };
+  yield listedSection(context, databaseConnection, (_, listed) => connectionOf(context, listed, lacking));
   yield namedSection(context, databaseRole, (role) =>
     lacking.has(textOf(role.get('db_name'))) ? undefined : role,
   );
-  yield {
-    ...namedSection(context, databaseStaticRole),
-    load: (name) => staticRoleOf(context, name, lacking),
-  };
+  yield listedSection(context, databaseStaticRole, (_, listed) => staticRoleOf(context, listed, lacking));
 }
 
 /** Loads a connection. If Holdfast does not support its plugin, the connection is skipped and its name is added to `lacking`. */
 async function connectionOf(
   context: ImportContext,
-  name: string,
+  { name, path, shown }: Listed,
   lacking: Set<string>,
 ): Promise<Item | undefined> {
   const { target, report, raw } = context;
-  const path = `${context.mount}config/${name}`;
-  const shown = await readListed(context, `config/${name}`);
-  if (shown === undefined) return undefined;
   if (!DATABASE_PLUGINS.some((plugin) => plugin === shown.get('plugin_name'))) {
     lacking.add(name);
     const plugin = textOf(shown.get('plugin_name'));
@@ -85,13 +77,11 @@ async function connectionOf(
 
 async function staticRoleOf(
   context: ImportContext,
-  name: string,
+  { name, path, shown: role }: Listed,
   lacking: ReadonlySet<string>,
 ): Promise<Item | undefined> {
   const { source, target, report, mount } = context;
-  const path = `${mount}static-roles/${name}`;
-  const role = await readListed(context, `static-roles/${name}`);
-  if (role === undefined || lacking.has(textOf(role.get('db_name')))) return undefined;
+  if (lacking.has(textOf(role.get('db_name')))) return undefined;
   report.note(path, ROTATED_BY_SOURCE);
   const settings = bodyOf(
     context,

@@ -8,7 +8,7 @@ import { identityOidcConfig, identityOidcKey, identityOidcRole } from '@holdfast
 import { sysImportEntity, sysImportGroup } from '@holdfast/api/endpoints/sys-import';
 import { pick, plus, without } from '../fields.ts';
 import type { ImportContext, Section } from '../section.ts';
-import { checkSettings, namedSection, readListed, singleSection } from '../settings.ts';
+import { checkSettings, listedSection, namedSection, singleSection } from '../settings.ts';
 import { mfa } from './mfa.ts';
 import { deploymentIssuer, oidcProvider } from './oidc-provider.ts';
 
@@ -41,20 +41,16 @@ export function* identity(context: ImportContext): Iterable<Section> {
 }
 
 function entityOrGroupSection(context: ImportContext, folder: string, endpoint: Endpoint): Section {
-  const { source, target, mount } = context;
+  const { target, mount } = context;
   return {
-    folder,
-    names: () => source.list(mount + folder),
-    async load(id) {
-      const shown = await readListed(context, folder + id);
-      if (shown === undefined) return undefined;
+    ...listedSection(context, folder, async (_, { path, shown }) => {
       const kind = { ...endpoint, backend: 'identity', path: folder };
-      checkSettings(context, kind, mount + folder + id, without(shown, DERIVED));
+      checkSettings(context, kind, path, without(shown, DERIVED));
       const content = pick(shown, Object.keys(endpoint.fields));
       const write = async (): Promise<unknown> =>
         (await target.write(`sys/${endpoint.path}`, content)).get('complete') === false && write();
       return { content, write };
-    },
+    }),
     // Compare only the update time. Memberships change as other items of the same run are imported, and each change by an
     // operator sets this time.
     async present(id) {

@@ -15,12 +15,13 @@ import { NEEDS_OID, NO_CEL } from '@holdfast/api/import-rule';
 import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
 import { pick, plus } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
+import type { Listed } from '../settings.ts';
 import {
   bodyOf,
   HIDDEN,
   leaveAll,
+  listedSection,
   namedSection,
-  readListed,
   restricting,
   singleSection,
   withCappedPeriod,
@@ -37,7 +38,7 @@ export function* token(context: ImportContext): Iterable<Section> {
 }
 
 export function* userpass(context: ImportContext): Iterable<Section> {
-  yield { ...namedSection(context, userpassUser), load: (name) => userOf(context, name) };
+  yield listedSection(context, userpassUser, userOf);
 }
 
 export async function* jwt(context: ImportContext): AsyncIterable<Section> {
@@ -92,10 +93,7 @@ export function* cert(context: ImportContext): Iterable<Section> {
   yield restricting(
     singleSection(context, certConfig, (config) => new Map([...config].filter(([, value]) => value !== 0))),
   );
-  yield restricting({
-    ...namedSection(context, certRevocationList),
-    load: (name) => revocationListOf(context, name),
-  });
+  yield restricting(listedSection(context, certRevocationList, revocationListOf));
   yield namedSection(context, certCertificate);
 }
 
@@ -109,10 +107,11 @@ async function withTrustedKeys(context: ImportContext, config: TreeMap, field: s
 }
 
 /** Loads a CRL. The source stores its URL, or else only its serial numbers. */
-async function revocationListOf(context: ImportContext, name: string): Promise<Item | undefined> {
+async function revocationListOf(
+  context: ImportContext,
+  { name, shown: list }: Listed,
+): Promise<Item | undefined> {
   const { target, mount } = context;
-  const list = await readListed(context, `crls/${name}`);
-  if (list === undefined) return undefined;
   const url = mapOf(list.get('cdp')).get('url');
   if (url) return { content: url, write: () => target.write(`${mount}crls/${name}`, { url }) };
   const serials = [...mapOf(list.get('serials')).keys()];
@@ -122,10 +121,10 @@ async function revocationListOf(context: ImportContext, name: string): Promise<I
   };
 }
 
-async function userOf(context: ImportContext, name: string): Promise<Item | undefined> {
-  const path = `${context.mount}users/${name}`;
-  const user = await readListed(context, `users/${name}`);
-  if (user === undefined) return undefined;
+async function userOf(
+  context: ImportContext,
+  { name, path, shown: user }: Listed,
+): Promise<Item | undefined> {
   const stored = await context.raw?.json(`user/${name}`);
   const hash = Buffer.from(textOf(stored?.get('PasswordHash')), 'base64').toString() || undefined;
   if (hash === undefined)

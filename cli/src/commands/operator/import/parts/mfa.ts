@@ -15,7 +15,7 @@ import { checkEnforcement } from '../operators.ts';
 import { RawStorage } from '../raw-storage.ts';
 import { type ImportContext, isExcluded, type Section } from '../section.ts';
 import { depthOf, ItemFailure, type Server } from '../server.ts';
-import { type Adapt, bodyOf, readListed } from '../settings.ts';
+import { type Adapt, bodyOf, listedSection } from '../settings.ts';
 
 const METHODS = 'mfa/method/totp/';
 /** No server serves this path. It only names the secrets in reports and for -exclude. */
@@ -30,18 +30,12 @@ export function* mfa(context: ImportContext): Iterable<Section> {
 }
 
 function withIds(context: ImportContext, folder: string, endpoint: Endpoint, adapt: Adapt): Section {
-  const { source, target, mount } = context;
-  return {
-    folder,
-    names: () => source.list(mount + folder),
-    async load(name) {
-      const shown = await readListed(context, folder + name);
-      const adapted = shown && (await adapt(without(shown, ['namespace_id', 'namespace_path']), name));
-      if (adapted === undefined) return undefined;
-      const content = bodyOf(context, endpoint, mount + folder + name, adapted);
-      return { content, write: () => target.write(`sys/${endpoint.path}`, content) };
-    },
-  };
+  return listedSection(context, folder, async ({ target }, { name, path, shown }) => {
+    const adapted = await adapt(without(shown, ['namespace_id', 'namespace_path']), name);
+    if (adapted === undefined) return undefined;
+    const content = bodyOf(context, endpoint, path, adapted);
+    return { content, write: () => target.write(`sys/${endpoint.path}`, content) };
+  });
 }
 
 /**

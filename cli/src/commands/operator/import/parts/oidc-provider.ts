@@ -10,8 +10,9 @@ import {
 import { sysImportOidcClient } from '@holdfast/api/endpoints/sys-import';
 import { textOf } from '../../../../output/tree.ts';
 import { plus } from '../fields.ts';
-import type { ImportContext, Section } from '../section.ts';
-import { bodyOf, namedSection, readListed } from '../settings.ts';
+import type { ImportContext, Item, Section } from '../section.ts';
+import type { Listed } from '../settings.ts';
+import { bodyOf, listedSection, namedSection } from '../settings.ts';
 
 export function* oidcProvider(context: ImportContext): Iterable<Section> {
   const assignments = namedSection(context, identityOidcAssignment);
@@ -20,7 +21,7 @@ export function* oidcProvider(context: ImportContext): Iterable<Section> {
     names: async () => (await assignments.names()).filter((name) => name !== 'allow_all'),
   };
   yield namedSection(context, identityOidcScope);
-  yield clients(context);
+  yield listedSection(context, 'oidc/client/', clientOf);
   yield providers(context);
 }
 
@@ -32,24 +33,14 @@ export async function deploymentIssuer({ holds, target, mount }: ImportContext):
   return holds.operators ? textOf((await target.read(`${mount}oidc/config`))?.get('issuer')) : '';
 }
 
-function clients(context: ImportContext): Section {
-  const { source, target, mount, report } = context;
-  const folder = 'oidc/client/';
-  return {
-    folder,
-    names: () => source.list(mount + folder),
-    async load(name) {
-      const content = await readListed(context, folder + name);
-      if (content === undefined) return undefined;
-      const path = mount + folder + name;
-      const body = plus(bodyOf(context, sysImportOidcClient, path, content), { name });
-      report.note(
-        path,
-        'a new key pair signs its ID tokens; the application must fetch the keys from this server',
-      );
-      return { content, write: () => target.write(`sys/${sysImportOidcClient.path}`, body) };
-    },
-  };
+async function clientOf(context: ImportContext, { name, path, shown: content }: Listed): Promise<Item> {
+  const { target, report } = context;
+  const body = plus(bodyOf(context, sysImportOidcClient, path, content), { name });
+  report.note(
+    path,
+    'a new key pair signs its ID tokens; the application must fetch the keys from this server',
+  );
+  return { content, write: () => target.write(`sys/${sysImportOidcClient.path}`, body) };
 }
 
 /**

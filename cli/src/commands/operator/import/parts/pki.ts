@@ -18,7 +18,16 @@ import { numberOf, textOf } from '../../../../output/tree.ts';
 import { pick, plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
 import { ItemFailure } from '../server.ts';
-import { bodyOf, leaveAll, namedSection, readListed, referenceSection, singleSection } from '../settings.ts';
+import type { Listed } from '../settings.ts';
+import {
+  bodyOf,
+  leaveAll,
+  listedSection,
+  namedSection,
+  readListed,
+  referenceSection,
+  singleSection,
+} from '../settings.ts';
 
 /** The fields of an issuer that result from other sections. */
 const DERIVED = ['ca_chain', 'key_id', 'revoked', 'revocation_time', 'revocation_time_rfc3339'];
@@ -41,12 +50,11 @@ export async function* pki(context: ImportContext): AsyncIterable<Section> {
         : rest;
     });
   }
-  yield { folder: 'key/', names: () => source.list(`${mount}keys`), load: (id) => keyOf(context, id) };
+  yield { ...listedSection(context, 'key/', keyOf), names: () => source.list(`${mount}keys`) };
   const issuers = await source.list(`${mount}issuers`);
   yield {
-    folder: 'issuer/',
+    ...listedSection(context, 'issuer/', issuerOf),
     names: async () => issuers,
-    load: (id) => issuerOf(context, id),
     present: (id) => target.read(`${mount}issuer/${id}`).then((issuer) => issuer && without(issuer, DERIVED)),
   };
   if (issuers.length === 0 && (await source.read(`${mount}config/issuers`)) === undefined) {
@@ -74,11 +82,8 @@ export async function* pki(context: ImportContext): AsyncIterable<Section> {
   }
 }
 
-async function keyOf(context: ImportContext, id: string): Promise<Item | undefined> {
+async function keyOf(context: ImportContext, { name: id, path, shown }: Listed): Promise<Item | undefined> {
   const { target, report, mount, raw } = context;
-  const path = `${mount}key/${id}`;
-  const shown = await readListed(context, `key/${id}`);
-  if (shown === undefined) return undefined;
   if (shown.has('managed_key_id'))
     return report.leave(path, 'the key is in an HSM or a KMS; create a new issuer here');
   const type = textOf(shown.get('key_type'));
@@ -99,10 +104,11 @@ async function keyOf(context: ImportContext, id: string): Promise<Item | undefin
   return { content, write: () => target.write('sys/import/pki-key', plus(content, { mount, id })) };
 }
 
-async function issuerOf(context: ImportContext, id: string): Promise<Item | undefined> {
+async function issuerOf(
+  context: ImportContext,
+  { name: id, path, shown: issuer }: Listed,
+): Promise<Item | undefined> {
   const { target, mount } = context;
-  const issuer = await readListed(context, `issuer/${id}`);
-  if (issuer === undefined) return undefined;
   // ML-DSA keys are not imported, so the issuer's signature algorithm is left out.
   const hasUnsupportedKey = textOf(issuer.get('revocation_signature_algorithm')).startsWith('MLDSA');
   const settings = without(
@@ -111,7 +117,6 @@ async function issuerOf(context: ImportContext, id: string): Promise<Item | unde
   );
   const signsCrls = issuer.get('key_id') && textOf(issuer.get('usage')).includes('crl-signing');
   const number = signsCrls ? await crlNumber(context, id) : 0;
-  const path = `${mount}issuer/${id}`;
   const [body = settings] = pkiIssuer.map((endpoint) =>
     bodyOf(context, endpoint, path, without(settings, ['certificate', 'issuer_id'])),
   );

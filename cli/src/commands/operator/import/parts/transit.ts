@@ -10,7 +10,8 @@ import { compactJson } from '../../../../output/json.ts';
 import { isMap, mapOf, numberOf, type Tree, type TreeMap, textOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
 import type { ImportContext, Item, Section } from '../section.ts';
-import { namedSection, readListed, restricting, singleSection } from '../settings.ts';
+import type { Listed } from '../settings.ts';
+import { listedSection, restricting, singleSection } from '../settings.ts';
 
 /** Fields that a backup or restore itself changes in a key, and that are therefore not compared. */
 const EVENTS = ['backup_info', 'restore_info'];
@@ -19,14 +20,13 @@ const CONVERGENT_VERSION = 3;
 
 export function* transit(context: ImportContext): Iterable<Section> {
   const { target, mount } = context;
-  const keys = namedSection(context, transitKey);
+  const keys = listedSection(context, transitKey, keyOf);
   yield restricting(singleSection(context, transitConfigKeys));
   yield singleSection(context, transitCacheConfig);
   yield {
     ...keys,
     // Skip folders: one holds the source's wrapping key.
     names: async () => (await keys.names()).filter((name) => !name.endsWith('/')),
-    load: (name) => keyOf(context, name),
     async present(name) {
       const key = await target.read(`${mount}keys/${name}`);
       return key && without(key, EVENTS);
@@ -38,11 +38,8 @@ export function* transit(context: ImportContext): Iterable<Section> {
   };
 }
 
-async function keyOf(context: ImportContext, name: string): Promise<Item | undefined> {
+async function keyOf(context: ImportContext, { name, path, shown: key }: Listed): Promise<Item | undefined> {
   const { target, report, mount, raw } = context;
-  const path = `${mount}keys/${name}`;
-  const key = await readListed(context, `keys/${name}`);
-  if (key === undefined) return undefined;
   if (raw === undefined && key.get('soft_deleted'))
     return report.leave(path, 'the key is soft-deleted; restore it there, or use -source-raw');
   if (raw === undefined && !key.get('exportable'))

@@ -6,7 +6,6 @@ import type { Client } from '../../../../client/client.ts';
 import { EMPTY_SECRET, parseSecret, type Secret } from '../../../../client/secret.ts';
 import { type Call, command } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
-import { flags } from '../../../../flags/flag.ts';
 import { keyValues } from '../../../../input/key-values.ts';
 import { printSecretOrField } from '../../../../output/print.ts';
 import { textOf } from '../../../../output/tree.ts';
@@ -95,7 +94,7 @@ Usage: {program} operator raft snapshot unload [options] SNAPSHOT_ID
       $ {program} list sys/storage/raft/snapshot-load
       $ {program} operator raft snapshot unload SNAPSHOT_ID
 `,
-  flags: flags({ force: { kind: 'bool', usage: OVERRIDES.unload } }),
+  flags: { force: { kind: 'bool', usage: OVERRIDES.unload } },
   output: ['format'],
   async run(call) {
     const id = exactly(1, call.args).trim();
@@ -104,6 +103,5 @@ Usage: {program} operator raft snapshot unload [options] SNAPSHOT_ID
     const query = call.flags.force ? { force: 'true' } : {};
     await orFail('Error unloading the snapshot', client.delete(`${LOADED_PATH}/${id}`, query));
     if (call.terminal.format === 'table') call.terminal.output(`Success! Unloaded the snapshot ${id}`);
-    return 0;
   },
 });

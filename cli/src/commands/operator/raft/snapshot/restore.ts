@@ -7,7 +7,6 @@ import { parseSecret } from '../../../../client/secret.ts';
 import type { HttpResponse } from '../../../../client/transport.ts';
 import { command, type ExitCode } from '../../../../command.ts';
 import { Failure, orFail } from '../../../../failure.ts';
-import { flags } from '../../../../flags/flag.ts';
 import { confirmUnlessVault, yesFlag } from '../../../../input/confirmation.ts';
 import { compactJson } from '../../../../output/json.ts';
 import type { Terminal } from '../../../../terminal.ts';
@@ -64,7 +63,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   configure that seal on this server instead, with "disabled = true" unless it
   is also the seal of this server.
 `,
-  flags: flags({
+  flags: {
     force: {
       kind: 'bool',
       usage: OVERRIDES.restore,
@@ -90,7 +89,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       usage: 'Cancel the conversion in progress, and serve the former data. Takes no file.',
     },
     ...yesFlag,
-  }),
+  },
   output: ['format'],
   async run(call) {
     const { force, exclude, status, cancel, 'dry-run': isDryRun, 'keep-keys': keepsKeys } = call.flags;
