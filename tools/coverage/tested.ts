@@ -46,7 +46,11 @@ function pattern(path: string): string {
 /** Reads all tests once. */
 export function testedEndpoints(): (endpoint: Endpoint) => Tested {
   const core = textsOf('core/src/**/*.test.ts', 'core/src/**/testing/**/*.ts');
-  const servers = textsOf('tests/acceptance/**/*.ts', 'tests/proof/**/*.ts', 'tools/cluster/builder.ts');
+  const servers = textsOf(
+    'tests/acceptance/**/*.ts',
+    'tests/proof/**/*.ts',
+    'tools/cluster/{builder,site}.ts',
+  );
   return (endpoint) => {
     const place = handlerFileOf(endpoint);
     const { backend, path } = endpoint;
