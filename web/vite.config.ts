@@ -51,7 +51,7 @@ export default defineConfig({
     manifest: 'manifest.json',
     rolldownOptions: {
       // An endpoint that no page calls is left out, with its help text.
-      treeshake: { manualPureFunctions: ['declare'] },
+      treeshake: { manualPureFunctions: ['declare', 'declareIn', 'declareSys'] },
       // All that every page needs compresses better as one file than as dozens.
       output: {
         // The first page lists every chunk, and hexadecimal hashes compress better.

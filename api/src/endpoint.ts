@@ -208,6 +208,16 @@ export function declare<const E extends Endpoint>(endpoint: E): E {
   return endpoint;
 }
 
+type InBackend = Omit<Endpoint, 'backend' | 'fields'> & Partial<Pick<Endpoint, 'fields'>>;
+
+/** Returns `declare` for the endpoints of one backend. An endpoint without fields can omit them. */
+export function declareIn(backend: BackendName) {
+  const implied = { backend, fields: {} } as const;
+  return <const E extends InBackend>(endpoint: E): E & typeof implied => ({ ...implied, ...endpoint });
+}
+
+export const declareSys = declareIn('sys');
+
 /** The value that a handler gets for a field of this type. */
 export type ValueOf<T extends FieldType> = T extends 'string'
   ? string

@@ -1,8 +1,10 @@
 /** The AppRole auth method: machines log in with a role ID and a secret ID. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
+
+const declare = declareIn('approle');
 
 const ROLE_NAME = {
   type: 'string',
@@ -80,7 +82,6 @@ const SECRET_ID_OPTIONS = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const approleRoles = declare({
-  backend: 'approle',
   path: 'role',
   synopsis: 'Lists the roles.',
   description: 'Lists the roles of this mount.',
@@ -89,7 +90,6 @@ export const approleRoles = declare({
 });
 
 export const approleRole = declare({
-  backend: 'approle',
   path: 'role/{role_name}',
   synopsis: 'Creates, shows, changes and deletes a role.',
   description: `A role represents one application. It logs in with the role ID and, unless bind_secret_id is false, a secret ID, and
@@ -117,7 +117,6 @@ revoke those of all roles.`,
 });
 
 export const approleRoleId = declare({
-  backend: 'approle',
   path: 'role/{role_name}/role-id',
   synopsis: 'The ID of a role.',
   description: 'Shows or sets the role ID. It must be unique within the mount.',
@@ -132,7 +131,6 @@ export const approleRoleId = declare({
 });
 
 export const approlePolicies = declare({
-  backend: 'approle',
   path: 'role/{role_name}/policies',
   synopsis: 'The policies of a role.',
   description: 'Shows, sets or clears the policies of tokens that later logins get.',
@@ -149,7 +147,6 @@ export const approlePolicies = declare({
 });
 
 export const approlePeriod = declare({
-  backend: 'approle',
   path: 'role/{role_name}/period',
   synopsis: 'The period of tokens of a role.',
   description: 'Shows, sets or clears the period. Existing tokens use it when they are renewed.',
@@ -162,7 +159,6 @@ export const approlePeriod = declare({
 });
 
 export const approleBindSecretId = declare({
-  backend: 'approle',
   path: 'role/{role_name}/bind-secret-id',
   synopsis: 'Whether a login needs a secret ID.',
   description: 'Shows or sets it. Deleting sets it to true.',
@@ -175,7 +171,6 @@ export const approleBindSecretId = declare({
 });
 
 export const approleBoundCidrList = declare({
-  backend: 'approle',
   path: 'role/{role_name}/bound-cidr-list',
   synopsis: 'CIDR blocks that may log in.',
   description: 'Old name of secret-id-bound-cidrs.',
@@ -188,7 +183,6 @@ export const approleBoundCidrList = declare({
 });
 
 export const approleSecretIdBoundCidrs = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id-bound-cidrs',
   synopsis: 'CIDR blocks that may log in.',
   description: 'Shows, sets or clears them. Those of a secret ID must be within these.',
@@ -201,7 +195,6 @@ export const approleSecretIdBoundCidrs = declare({
 });
 
 export const approleSecretIdNumUses = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id-num-uses',
   synopsis: 'Number of logins that a secret ID allows.',
   description: 'Shows, sets or clears the use limit of new secret IDs.',
@@ -214,7 +207,6 @@ export const approleSecretIdNumUses = declare({
 });
 
 export const approleSecretIdTtl = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id-ttl',
   synopsis: 'TTL of a secret ID.',
   description: 'Shows, sets or clears the TTL of new secret IDs.',
@@ -227,7 +219,6 @@ export const approleSecretIdTtl = declare({
 });
 
 export const approleTokenBoundCidrs = declare({
-  backend: 'approle',
   path: 'role/{role_name}/token-bound-cidrs',
   synopsis: 'CIDR blocks that may use the tokens.',
   description: 'Shows, sets or clears them for later logins.',
@@ -240,7 +231,6 @@ export const approleTokenBoundCidrs = declare({
 });
 
 export const approleTokenNumUses = declare({
-  backend: 'approle',
   path: 'role/{role_name}/token-num-uses',
   synopsis: 'Use limit of a token.',
   description: 'Shows, sets or clears the limit for later logins.',
@@ -253,7 +243,6 @@ export const approleTokenNumUses = declare({
 });
 
 export const approleTokenTtl = declare({
-  backend: 'approle',
   path: 'role/{role_name}/token-ttl',
   synopsis: 'TTL of a token.',
   description: 'Shows, sets or clears it. Existing tokens use it when they are renewed.',
@@ -266,7 +255,6 @@ export const approleTokenTtl = declare({
 });
 
 export const approleTokenMaxTtl = declare({
-  backend: 'approle',
   path: 'role/{role_name}/token-max-ttl',
   synopsis: 'Maximum TTL of a token, including renewals.',
   description: 'Shows, sets or clears it. Existing tokens use it when they are renewed.',
@@ -279,7 +267,6 @@ export const approleTokenMaxTtl = declare({
 });
 
 export const approleLocalSecretIds = declare({
-  backend: 'approle',
   path: 'role/{role_name}/local-secret-ids',
   synopsis: 'Whether secret IDs stay on this cluster.',
   description: 'Shows what was set when the role was created.',
@@ -288,7 +275,6 @@ export const approleLocalSecretIds = declare({
 });
 
 export const approleSecretId = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id',
   synopsis: 'Generates a secret ID, and lists their accessors.',
   description: `The secret ID is shown once: the server stores only its HMAC. Use response wrapping to deliver it to
@@ -301,7 +287,6 @@ a machine without exposing it.`,
 });
 
 export const approleCustomSecretId = declare({
-  backend: 'approle',
   path: 'role/{role_name}/custom-secret-id',
   synopsis: 'Registers a custom secret ID.',
   description: 'For secret IDs that are generated elsewhere. They must be hard to guess.',
@@ -310,7 +295,6 @@ export const approleCustomSecretId = declare({
 });
 
 export const approleSecretIdLookup = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id/lookup',
   synopsis: 'Shows a secret ID.',
   description: 'Shows the properties of a secret ID.',
@@ -319,7 +303,6 @@ export const approleSecretIdLookup = declare({
 });
 
 export const approleSecretIdDestroy = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id/destroy',
   synopsis: 'Destroys a secret ID.',
   description: 'Destroys a secret ID. Tokens issued with it stay valid.',
@@ -331,7 +314,6 @@ export const approleSecretIdDestroy = declare({
 });
 
 export const approleSecretIdAccessorLookup = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id-accessor/lookup',
   synopsis: 'Looks up a secret ID by its accessor.',
   description: 'Shows the properties of a secret ID by its accessor, never the secret ID itself.',
@@ -346,7 +328,6 @@ export const approleSecretIdAccessorLookup = declare({
 });
 
 export const approleSecretIdAccessorDestroy = declare({
-  backend: 'approle',
   path: 'role/{role_name}/secret-id-accessor/destroy',
   synopsis: 'Destroys a secret ID by its accessor.',
   description: 'Destroys a secret ID by its accessor. Tokens issued with it stay valid.',
@@ -358,19 +339,16 @@ export const approleSecretIdAccessorDestroy = declare({
 });
 
 export const approleTidySecretId = declare({
-  backend: 'approle',
   path: 'tidy/secret-id',
   synopsis: 'Removes expired secret IDs.',
   description: `Expired secret IDs are refused immediately, and the server removes them automatically. This starts
 the removal now.`,
-  fields: {},
   operations: {
     update: { summary: 'Remove expired secret IDs.', access: 'token', onPerformanceSecondary: 'local' },
   },
 });
 
 export const approleLogin = declare({
-  backend: 'approle',
   path: 'login',
   synopsis: 'Logs in with an AppRole.',
   description: 'Returns a token if the role ID and secret ID are valid.',

@@ -1,8 +1,10 @@
 /** auth/token: creating, looking up, renewing and revoking tokens. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { FORWARDED_WRITE } from './placements.ts';
+
+const declare = declareIn('token');
 
 const TOKEN_IN_BODY = {
   type: 'string',
@@ -68,7 +70,6 @@ Without sudo it can only have policies that the calling token has. Use-limited t
 tokens.`;
 
 export const tokenCreate = declare({
-  backend: 'token',
   path: 'create',
   logsIn: true,
   synopsis: 'Creates a token.',
@@ -78,7 +79,6 @@ export const tokenCreate = declare({
 });
 
 export const tokenCreateOrphan = declare({
-  backend: 'token',
   path: 'create-orphan',
   logsIn: true,
   synopsis: 'Creates an orphan token.',
@@ -88,7 +88,6 @@ export const tokenCreateOrphan = declare({
 });
 
 export const tokenCreateWithRole = declare({
-  backend: 'token',
   path: 'create/{role_name}',
   logsIn: true,
   synopsis: 'Creates a token with a role.',
@@ -102,7 +101,6 @@ rules replace the rule that a child can only have its parent's policies.`,
 });
 
 export const tokenLookup = declare({
-  backend: 'token',
   path: 'lookup',
   synopsis: 'Looks up a token.',
   description: `Shows a token's properties: policies, times, accessor, metadata. The calling token when none is given.`,
@@ -114,7 +112,6 @@ export const tokenLookup = declare({
 });
 
 export const tokenLookupSelf = declare({
-  backend: 'token',
   path: 'lookup-self',
   synopsis: 'Looks up the calling token.',
   description: `Shows the properties of the calling token.`,
@@ -126,7 +123,6 @@ export const tokenLookupSelf = declare({
 });
 
 export const tokenLookupAccessor = declare({
-  backend: 'token',
   path: 'lookup-accessor',
   synopsis: 'Looks up a token by its accessor.',
   description:
@@ -138,7 +134,6 @@ export const tokenLookupAccessor = declare({
 });
 
 export const tokenRenew = declare({
-  backend: 'token',
   path: 'renew',
   renews: true,
   synopsis: 'Renews a token.',
@@ -149,7 +144,6 @@ explicitly.`,
 });
 
 export const tokenRenewSelf = declare({
-  backend: 'token',
   path: 'renew-self',
   renews: true,
   synopsis: 'Renews the calling token.',
@@ -162,7 +156,6 @@ export const tokenRenewSelf = declare({
 });
 
 export const tokenRenewAccessor = declare({
-  backend: 'token',
   path: 'renew-accessor',
   renews: true,
   synopsis: 'Renews the token with an accessor.',
@@ -172,7 +165,6 @@ export const tokenRenewAccessor = declare({
 });
 
 export const tokenRevoke = declare({
-  backend: 'token',
   path: 'revoke',
   revokes: 'token',
   synopsis: 'Revokes a token and all its children.',
@@ -182,19 +174,16 @@ export const tokenRevoke = declare({
 });
 
 export const tokenRevokeSelf = declare({
-  backend: 'token',
   path: 'revoke-self',
   revokes: 'token',
   synopsis: 'Revokes the calling token and all its children.',
   description: 'Revokes the calling token immediately, with all its descendants.',
-  fields: {},
   operations: {
     update: { summary: 'Revoke the calling token and its children.', access: 'token', status: 204 },
   },
 });
 
 export const tokenRevokeAccessor = declare({
-  backend: 'token',
   path: 'revoke-accessor',
   revokes: 'token',
   synopsis: 'Revokes the token with an accessor and all its children.',
@@ -204,7 +193,6 @@ export const tokenRevokeAccessor = declare({
 });
 
 export const tokenRevokeOrphan = declare({
-  backend: 'token',
   path: 'revoke-orphan',
   revokes: 'token',
   synopsis: 'Revokes a token and orphans its children.',
@@ -214,7 +202,6 @@ export const tokenRevokeOrphan = declare({
 });
 
 export const tokenAccessors = declare({
-  backend: 'token',
   path: 'accessors',
   synopsis: 'Lists the accessors of all tokens.',
   description: `Lists the accessors of all service tokens. An accessor can look up and revoke its token, but cannot
@@ -224,7 +211,6 @@ be used in its place.`,
 });
 
 export const tokenRoles = declare({
-  backend: 'token',
   path: 'roles',
   synopsis: 'Lists the token roles.',
   description: 'Lists the names of the token roles.',
@@ -233,7 +219,6 @@ export const tokenRoles = declare({
 });
 
 export const tokenRole = declare({
-  backend: 'token',
   path: 'roles/{role_name}',
   synopsis: 'Manages a token role.',
   description: `A role defines the allowed policies, TTLs, orphan status and type of the tokens created with it.
@@ -317,11 +302,9 @@ Changing a role affects the renewals of existing tokens, not the tokens themselv
 });
 
 export const tokenTidy = declare({
-  backend: 'token',
   path: 'tidy',
   synopsis: 'Removes index entries that point to no token.',
   description: `Starts a background scan of the token indexes. Index entries are written and removed atomically with
 their tokens, so it should find nothing; the server log shows what it removed.`,
-  fields: {},
   operations: { update: { summary: 'Start tidying.', access: 'token' } },
 });

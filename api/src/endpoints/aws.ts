@@ -1,7 +1,9 @@
 /** Credentials for AWS: IAM users, STS tokens and rotated access keys. */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { SCHEDULE } from './database.ts';
 import { LIST_PAGE } from './paging.ts';
+
+const declare = declareIn('aws');
 
 export const AWS_CREDENTIAL_TYPES = [
   'iam_user',
@@ -13,7 +15,6 @@ export const AWS_CREDENTIAL_TYPES = [
 const ROLE = { name: { type: 'string', in: 'path', description: 'Name of the role.' } } as const;
 
 export const awsRootConfig = declare({
-  backend: 'aws',
   path: 'config/root',
   synopsis: 'The credentials with which the engine calls AWS.',
   description: `Without an access key the engine uses the credentials of the server: its environment, shared files or
@@ -44,7 +45,6 @@ instance role. A write changes only the given fields, and does not call AWS.`,
 });
 
 export const awsLeaseConfig = declare({
-  backend: 'aws',
   path: 'config/lease',
   synopsis: 'The TTLs of IAM users.',
   description: 'Applies to credentials of type iam_user. 0 uses the TTL of the mount.',
@@ -59,17 +59,14 @@ export const awsLeaseConfig = declare({
 });
 
 export const awsRotateRoot = declare({
-  backend: 'aws',
   path: 'config/rotate-root',
   synopsis: 'Rotates the root access key.',
   description: `Creates an access key that only the engine knows. The previous key is deleted as soon as the new one
 works and a DR secondary has it. The IAM user must have no second key.`,
-  fields: {},
   operations: { update: { summary: 'Rotate the root access key.', access: 'token' } },
 });
 
 export const awsRoles = declare({
-  backend: 'aws',
   path: 'roles',
   synopsis: 'Lists the roles.',
   description: 'Lists the names of the roles that generate credentials.',
@@ -78,7 +75,6 @@ export const awsRoles = declare({
 });
 
 export const awsRole = declare({
-  backend: 'aws',
   path: 'roles/{name}',
   synopsis: 'A role that generates credentials for each request.',
   description: `Policies and groups grant permissions to an IAM user or a federation token, and limit those of an
@@ -138,7 +134,6 @@ const GENERATE = {
 } as const;
 
 export const awsCreds = declare({
-  backend: 'aws',
   path: 'creds/{name}',
   synopsis: 'Generates credentials.',
   description: `An IAM user is deleted when its lease ends. STS credentials cannot be renewed or revoked: they work
@@ -170,7 +165,6 @@ instead of an IAM user.`,
 });
 
 export const awsStaticRoles = declare({
-  backend: 'aws',
   path: 'static-roles',
   synopsis: 'Lists the static roles.',
   description: 'Lists the names of the roles that rotate the access key of one IAM user.',
@@ -179,7 +173,6 @@ export const awsStaticRoles = declare({
 });
 
 export const awsStaticRole = declare({
-  backend: 'aws',
   path: 'static-roles/{name}',
   synopsis: 'A role that rotates the access key of an existing IAM user.',
   description: `A new role creates an access key immediately. If the user already has two, the older one is deleted.
@@ -214,7 +207,6 @@ Deleting the role deletes the keys that it created.`,
 });
 
 export const awsStaticCreds = declare({
-  backend: 'aws',
   path: 'static-creds/{name}',
   synopsis: 'The access key of a static role.',
   description: 'Shows the current access key, and the time of its rotation.',

@@ -1,11 +1,12 @@
 /** The cert auth method: login with a TLS client certificate. */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
 
+const declare = declareIn('cert');
+
 export const certConfig = declare({
-  backend: 'cert',
   path: 'config',
   synopsis: 'Settings for every certificate.',
   description: 'A write changes only the given settings.',
@@ -35,7 +36,6 @@ export const certConfig = declare({
 });
 
 export const certCertificates = declare({
-  backend: 'cert',
   path: 'certs',
   synopsis: 'Lists the roles.',
   description: 'Lists the roles of this mount, each with the certificates that it trusts.',
@@ -44,7 +44,6 @@ export const certCertificates = declare({
 });
 
 export const certCertificate = declare({
-  backend: 'cert',
   path: 'certs/{name}',
   synopsis: 'Creates, shows, changes and deletes a role.',
   description: `A role defines which certificates may log in, and the tokens they get.
@@ -138,7 +137,6 @@ one must match; "*" is a wildcard.`,
 });
 
 export const certRevocationLists = declare({
-  backend: 'cert',
   path: 'crls',
   synopsis: 'Lists the revocation lists.',
   description: 'Lists the revocation lists of this mount.',
@@ -147,7 +145,6 @@ export const certRevocationLists = declare({
 });
 
 export const certRevocationList = declare({
-  backend: 'cert',
   path: 'crls/{name}',
   synopsis: 'Stores, shows and deletes a revocation list.',
   description: `A certificate cannot log in if its serial number, or that of its CA, is in one of the lists.
@@ -176,7 +173,6 @@ as text applies until it is deleted, regardless of its age.`,
 });
 
 export const certLogin = declare({
-  backend: 'cert',
   path: 'login',
   synopsis: 'Logs in with the certificate of the connection.',
   description:

@@ -1,6 +1,8 @@
 /** The database secrets engine: connections, dynamic credentials and static roles. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
+
+const declare = declareIn('database');
 
 type Fields = Readonly<Record<string, Field>>;
 
@@ -93,7 +95,6 @@ export const CONNECTION_DETAILS = {
 } as const satisfies Fields;
 
 export const databaseConnections = declare({
-  backend: 'database',
   path: 'config',
   synopsis: 'Lists the connections.',
   description: 'Lists the names of the connections to databases.',
@@ -102,7 +103,6 @@ export const databaseConnections = declare({
 });
 
 export const databaseConnection = declare({
-  backend: 'database',
   path: 'config/{name}',
   synopsis: 'A connection to a database.',
   description: `Holds the address of a database, the engine's credentials, and the roles that may use it. A write
@@ -152,7 +152,6 @@ plugin gets all other fields too.`,
 });
 
 export const databaseStatus = declare({
-  backend: 'database',
   path: 'status/{name}',
   synopsis: 'Checks a connection.',
   description: `Logs in to the database. Reports the state of root password rotation, and of the search for users
@@ -162,7 +161,6 @@ whose leases were lost in a failover.`,
 });
 
 export const databaseReset = declare({
-  backend: 'database',
   path: 'reset/{name}',
   synopsis: 'Reconnects.',
   description: 'Closes the database session and logs in again.',
@@ -173,7 +171,6 @@ export const databaseReset = declare({
 });
 
 export const databaseReload = declare({
-  backend: 'database',
   path: 'reload/{plugin_name}',
   synopsis: 'Resets the connections of a plugin.',
   description: 'Resets every connection of this mount that uses the plugin.',
@@ -188,7 +185,6 @@ export const databaseReload = declare({
 });
 
 export const databaseRotateRoot = declare({
-  backend: 'database',
   path: 'rotate-root/{name}',
   synopsis: 'Rotates the root password.',
   description: 'Gives the root user of a connection a new password, which only the engine knows.',
@@ -203,7 +199,6 @@ const DB_NAME = {
 } as const;
 
 export const databaseRoles = declare({
-  backend: 'database',
   path: 'roles',
   synopsis: 'Lists the dynamic roles.',
   description: 'Lists the names of the roles that create users.',
@@ -212,7 +207,6 @@ export const databaseRoles = declare({
 });
 
 export const databaseRole = declare({
-  backend: 'database',
   path: 'roles/{name}',
   synopsis: 'A role that creates a user for each request.',
   description: `Statements can use {{name}}, {{password}} and {{expiration}}. For Redis the creation statement is a
@@ -254,7 +248,6 @@ JSON list of ACL rules. A write changes only the given fields.`,
 });
 
 export const databaseCreds = declare({
-  backend: 'database',
   path: 'creds/{name}',
   synopsis: 'Creates a user.',
   description: 'Creates a user of the database. The engine drops it when its lease expires.',
@@ -263,7 +256,6 @@ export const databaseCreds = declare({
 });
 
 export const databaseStaticRoles = declare({
-  backend: 'database',
   path: 'static-roles',
   synopsis: 'Lists the static roles.',
   description: 'Lists the names of the roles that rotate the password of one user.',
@@ -272,7 +264,6 @@ export const databaseStaticRoles = declare({
 });
 
 export const databaseStaticRole = declare({
-  backend: 'database',
   path: 'static-roles/{name}',
   synopsis: 'A role that rotates the password of an existing user.',
   description:
@@ -320,7 +311,6 @@ export const databaseStaticRole = declare({
 });
 
 export const databaseStaticCreds = declare({
-  backend: 'database',
   path: 'static-creds/{name}',
   synopsis: 'The password of a static role.',
   description: 'Shows the current password, and the seconds until its rotation.',
@@ -329,7 +319,6 @@ export const databaseStaticCreds = declare({
 });
 
 export const databaseRotateRole = declare({
-  backend: 'database',
   path: 'rotate-role/{name}',
   synopsis: 'Rotates the password of a static role.',
   description: 'Rotates the password now. The rotation period restarts.',

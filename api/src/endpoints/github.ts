@@ -1,11 +1,12 @@
 /** Logging in as a member of a GitHub organization. */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
 
+const declare = declareIn('github');
+
 export const githubConfig = declare({
-  backend: 'github',
   path: 'config',
   synopsis: 'Configures the GitHub organization.',
   description: `Sets the organization whose members may log in, and the tokens they get.
@@ -40,7 +41,6 @@ A write changes only the fields that it names.`,
 function mappings(kind: 'team' | 'user') {
   const listing = { summary: `List the ${kind} mappings.`, access: 'token' } as const;
   return declare({
-    backend: 'github',
     path: `map/${kind}s`,
     synopsis: `Lists the ${kind} mappings.`,
     description: `Lists the ${kind}s that have policies assigned.`,
@@ -51,7 +51,6 @@ function mappings(kind: 'team' | 'user') {
 
 function mapping(kind: 'team' | 'user', name: string) {
   return declare({
-    backend: 'github',
     path: `map/${kind}s/{key}`,
     synopsis: `Assigns policies to a GitHub ${kind}.`,
     description: `A mapping assigns policies to a GitHub ${kind}, by its ${name}. The mapping "default" applies to every login.`,
@@ -78,7 +77,6 @@ export const githubUsers = mappings('user');
 export const githubUser = mapping('user', 'username');
 
 export const githubLogin = declare({
-  backend: 'github',
   path: 'login',
   synopsis: 'Logs a GitHub user in.',
   description: 'Returns a token if the owner of the personal access token is a member of the organization.',

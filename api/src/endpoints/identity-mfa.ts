@@ -1,5 +1,7 @@
 /** Login MFA: methods, the secrets of entities, and the enforcements that require a passcode at login. */
-import { declare } from '../endpoint.ts';
+import { declareIn, declareSys } from '../endpoint.ts';
+
+const declare = declareIn('identity');
 
 const METHOD_IN_PATH = {
   method_id: { type: 'string', uuid: true, in: 'path', description: 'ID of the MFA method.' },
@@ -57,16 +59,13 @@ const TOTP_FIELDS = {
 } as const;
 
 export const mfaMethods = declare({
-  backend: 'identity',
   path: 'mfa/method',
   synopsis: 'Lists the MFA methods.',
   description: 'Lists the MFA methods of every type, with their settings.',
-  fields: {},
   operations: { list: { summary: 'List the MFA methods.', access: 'token' } },
 });
 
 export const mfaMethod = declare({
-  backend: 'identity',
   path: 'mfa/method/{method_id}',
   synopsis: 'Shows an MFA method of any type.',
   description: 'Shows the settings of an MFA method.',
@@ -75,7 +74,6 @@ export const mfaMethod = declare({
 });
 
 export const mfaTotpMethods = declare({
-  backend: 'identity',
   path: 'mfa/method/totp',
   synopsis: 'Creates and lists TOTP methods.',
   description: 'A write creates a method, or replaces the settings of the one that has method_name.',
@@ -87,7 +85,6 @@ export const mfaTotpMethods = declare({
 });
 
 export const mfaTotpMethod = declare({
-  backend: 'identity',
   path: 'mfa/method/totp/{method_id}',
   synopsis: 'Shows, changes and deletes a TOTP method.',
   description: `A write replaces all settings but the name. Existing secrets keep their period, algorithm, digits and skew.
@@ -101,7 +98,6 @@ A method cannot be deleted while an enforcement uses it.`,
 });
 
 export const mfaGenerate = declare({
-  backend: 'identity',
   path: 'mfa/method/totp/generate',
   synopsis: "Generates a TOTP secret for the caller's entity.",
   description: 'The response shows the secret once, as a URL and a QR code. An existing secret is kept.',
@@ -110,7 +106,6 @@ export const mfaGenerate = declare({
 });
 
 export const mfaAdminGenerate = declare({
-  backend: 'identity',
   path: 'mfa/method/totp/admin-generate',
   synopsis: 'Generates a TOTP secret for any entity.',
   description: 'The response shows the secret once, as a URL and a QR code. An existing secret is kept.',
@@ -119,7 +114,6 @@ export const mfaAdminGenerate = declare({
 });
 
 export const mfaAdminDestroy = declare({
-  backend: 'identity',
   path: 'mfa/method/totp/admin-destroy',
   synopsis: 'Deletes the TOTP secret of an entity.',
   description: 'Use it when a device is lost. A new secret can be generated afterwards.',
@@ -128,7 +122,6 @@ export const mfaAdminDestroy = declare({
 });
 
 export const mfaSelfEnroll = declare({
-  backend: 'identity',
   path: 'mfa/method/totp/self-enroll',
   synopsis: 'Generates a TOTP secret during a login.',
   description: `For a method with enable_self_enrollment, and a user without a secret. The entity gets the secret when
@@ -152,16 +145,13 @@ sys/mfa/validate accepts a passcode of it.`,
 });
 
 export const mfaEnforcements = declare({
-  backend: 'identity',
   path: 'mfa/login-enforcement',
   synopsis: 'Lists the login enforcements.',
   description: 'Lists the login enforcements, with their settings.',
-  fields: {},
   operations: { list: { summary: 'List the login enforcements.', access: 'token' } },
 });
 
 export const mfaEnforcement = declare({
-  backend: 'identity',
   path: 'mfa/login-enforcement/{name}',
   synopsis: 'Requires a second factor for logins.',
   description: `An enforcement applies to a login that matches any of its accessors, types, groups or entities. The login needs
@@ -189,8 +179,7 @@ a passcode of one of its methods. A write keeps the lists that it does not give.
   },
 });
 
-export const sysMfaValidate = declare({
-  backend: 'sys',
+export const sysMfaValidate = declareSys({
   path: 'mfa/validate',
   inNamespaces: true,
   synopsis: 'Completes a login that requires MFA.',

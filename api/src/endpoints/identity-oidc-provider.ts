@@ -1,5 +1,7 @@
 /** The OIDC provider: applications log their users in through this server, by the authorization code flow. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
+
+const declare = declareIn('identity');
 
 const nameOf = (what: string) =>
   ({
@@ -10,7 +12,6 @@ const nameOf = (what: string) =>
   }) as const satisfies Field;
 
 export const identityOidcProviders = declare({
-  backend: 'identity',
   path: 'oidc/provider',
   synopsis: 'Lists the OIDC providers.',
   description: 'Shows each provider with its settings. The provider "default" always exists.',
@@ -25,7 +26,6 @@ export const identityOidcProviders = declare({
 });
 
 export const identityOidcProvider = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}',
   synopsis: 'Shows, creates, changes and deletes an OIDC provider.',
   description: `A provider is an issuer with its own discovery document. It decides which clients may use it, and which
@@ -51,11 +51,9 @@ scopes they may request. The provider "default" allows all clients; it can be ch
 });
 
 export const identityOidcClients = declare({
-  backend: 'identity',
   path: 'oidc/client',
   synopsis: 'Lists the clients of the OIDC providers.',
   description: 'Shows each client with its settings, without its secret.',
-  fields: {},
   operations: { list: { summary: 'List the clients.', access: 'token' } },
 });
 
@@ -91,7 +89,6 @@ export const OIDC_CLIENT_FIELDS = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityOidcClient = declare({
-  backend: 'identity',
   path: 'oidc/client/{name}',
   synopsis: 'Shows, creates, changes and deletes a client of the OIDC providers.',
   description:
@@ -105,16 +102,13 @@ export const identityOidcClient = declare({
 });
 
 export const identityOidcScopes = declare({
-  backend: 'identity',
   path: 'oidc/scope',
   synopsis: 'Lists the scopes of the OIDC providers.',
   description: 'Shows the name of each scope. The scope "openid" is built in, and not listed.',
-  fields: {},
   operations: { list: { summary: 'List the scopes.', access: 'token' } },
 });
 
 export const identityOidcScope = declare({
-  backend: 'identity',
   path: 'oidc/scope/{name}',
   synopsis: 'Shows, creates, changes and deletes a scope of the OIDC providers.',
   description: 'A scope adds claims to ID tokens and to the userinfo response.',
@@ -135,16 +129,13 @@ export const identityOidcScope = declare({
 });
 
 export const identityOidcAssignments = declare({
-  backend: 'identity',
   path: 'oidc/assignment',
   synopsis: 'Lists the assignments of OIDC clients.',
   description: 'The assignment "allow_all" always exists.',
-  fields: {},
   operations: { list: { summary: 'List the assignments.', access: 'token' } },
 });
 
 export const identityOidcAssignment = declare({
-  backend: 'identity',
   path: 'oidc/assignment/{name}',
   synopsis: 'Shows, creates, changes and deletes an assignment of OIDC clients.',
   description: 'An assignment names the entities and groups that may log in to a client.',
@@ -172,7 +163,6 @@ const REDIRECT_URI = {
 } as const satisfies Field;
 
 export const identityOidcProviderConfiguration = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}/.well-known/openid-configuration',
   synopsis: 'Returns the discovery document of an OIDC provider.',
   description: 'Clients find the endpoints and the keys of the provider in it. It needs no token.',
@@ -181,7 +171,6 @@ export const identityOidcProviderConfiguration = declare({
 });
 
 export const identityOidcProviderKeys = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}/.well-known/keys',
   synopsis: 'Shows the public keys of an OIDC provider.',
   description: 'A JSON Web Key Set with the keys of the clients that the provider allows. It needs no token.',
@@ -190,7 +179,6 @@ export const identityOidcProviderKeys = declare({
 });
 
 export const identityOidcCheckRedirect = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}/check-redirect',
   synopsis: 'Checks a client ID and a redirect URI before a login.',
   description: `Only in Holdfast. The Web UI asks before it shows its login form, and redirects only to a URI that passed.
@@ -206,7 +194,6 @@ const AUTHORIZE = {
 } as const;
 
 export const identityOidcAuthorize = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}/authorize',
   logsIn: true,
   synopsis: 'Creates an authorization code for the entity of the caller.',
@@ -230,7 +217,6 @@ five minutes, on the cluster that created it.`,
 });
 
 export const identityOidcProviderToken = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}/token',
   logsIn: true,
   synopsis: 'Exchanges an authorization code for an ID token and an access token.',
@@ -258,7 +244,6 @@ const USERINFO = {
 } as const;
 
 export const identityOidcUserinfo = declare({
-  backend: 'identity',
   path: 'oidc/provider/{name}/userinfo',
   synopsis: 'Returns the claims of the user behind an access token.',
   description: 'Send the access token of this provider as a bearer token. No other endpoint accepts it.',

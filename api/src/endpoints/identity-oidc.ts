@@ -1,8 +1,9 @@
 /** Identity tokens: signed JWTs about the caller's entity, which other services verify on their own. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
+
+const declare = declareIn('identity');
 
 export const identityOidcConfig = declare({
-  backend: 'identity',
   path: 'oidc/config',
   synopsis: 'Shows and sets the issuer of identity tokens.',
   description: `The issuer appears in each token, and services fetch the keys from it. By default it is the api_addr
@@ -23,16 +24,13 @@ Writing an empty issuer uses the api_addr of the current primary.`,
 const KEY_NAME = { type: 'string', in: 'path', description: 'Name of the key.' } as const satisfies Field;
 
 export const identityOidcKeys = declare({
-  backend: 'identity',
   path: 'oidc/key',
   synopsis: 'Lists the keys of identity tokens.',
   description: 'The key "default" always exists.',
-  fields: {},
   operations: { list: { summary: 'List the keys.', access: 'token' } },
 });
 
 export const identityOidcKey = declare({
-  backend: 'identity',
   path: 'oidc/key/{name}',
   synopsis: 'Shows, creates, changes and deletes a key of identity tokens.',
   description: `A named key signs the tokens of its roles and OIDC clients. It is rotated periodically; the next key is published one
@@ -68,7 +66,6 @@ rotation_period before it signs.`,
 });
 
 export const identityOidcKeyRotate = declare({
-  backend: 'identity',
   path: 'oidc/key/{name}/rotate',
   synopsis: 'Rotates a key of identity tokens now.',
   description: 'Tokens signed by the old key stay valid while it is published.',
@@ -85,16 +82,13 @@ export const identityOidcKeyRotate = declare({
 const ROLE_NAME = { type: 'string', in: 'path', description: 'Name of the role.' } as const satisfies Field;
 
 export const identityOidcRoles = declare({
-  backend: 'identity',
   path: 'oidc/role',
   synopsis: 'Lists the roles of identity tokens.',
   description: 'Lists the names of the roles of identity tokens.',
-  fields: {},
   operations: { list: { summary: 'List the roles.', access: 'token' } },
 });
 
 export const identityOidcRole = declare({
-  backend: 'identity',
   path: 'oidc/role/{name}',
   synopsis: 'Shows, creates, changes and deletes a role of identity tokens.',
   description: 'A role defines the signing key, claims and TTL of its tokens.',
@@ -124,7 +118,6 @@ export const identityOidcRole = declare({
 });
 
 export const identityOidcToken = declare({
-  backend: 'identity',
   path: 'oidc/token/{name}',
   synopsis: 'Creates an identity token for the caller.',
   description:
@@ -134,7 +127,6 @@ export const identityOidcToken = declare({
 });
 
 export const identityOidcIntrospect = declare({
-  backend: 'identity',
   path: 'oidc/introspect',
   synopsis: 'Validates an identity token.',
   description: 'Checks the signature, the times, the issuer, and that the entity exists and is not disabled.',
@@ -148,20 +140,16 @@ export const identityOidcIntrospect = declare({
 });
 
 export const identityOidcConfiguration = declare({
-  backend: 'identity',
   path: 'oidc/.well-known/openid-configuration',
   synopsis: 'Returns the OpenID Connect discovery document.',
   description: 'The discovery document of OpenID Connect. It needs no token.',
-  fields: {},
   operations: { read: { summary: 'Show the OpenID configuration.', access: 'unauthenticated' } },
 });
 
 export const identityOidcPublicKeys = declare({
-  backend: 'identity',
   path: 'oidc/.well-known/keys',
   synopsis: 'Shows the public keys of identity tokens.',
   description:
     'A JSON Web Key Set with the keys that a role uses: those that sign, the next ones, and replaced ones.',
-  fields: {},
   operations: { read: { summary: 'Show the public keys.', access: 'unauthenticated' } },
 });

@@ -1,6 +1,8 @@
 /** Entities, their aliases on auth methods, and groups. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { SERVED_EVERYWHERE } from './placements.ts';
+
+const declare = declareIn('identity');
 
 const ENTITY_FIELDS = {
   metadata: { type: 'kvpairs', description: 'Metadata of the entity, also available to policy templates.' },
@@ -13,7 +15,6 @@ const ENTITY_FIELDS = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityEntity = declare({
-  backend: 'identity',
   path: 'entity',
   synopsis: 'Creates or changes an entity.',
   description: `An entity represents a person or a machine across auth methods. Its policies are added to those of
@@ -27,16 +28,13 @@ each of its tokens. With "id" or with the name of an existing entity the entity 
 });
 
 export const identityEntityIds = declare({
-  backend: 'identity',
   path: 'entity/id',
   synopsis: 'Lists the entities by ID.',
   description: 'Shows the ID of each entity, with its name and aliases in key_info.',
-  fields: {},
   operations: { list: { summary: 'List the entities by ID.', access: 'token' } },
 });
 
 export const identityEntityId = declare({
-  backend: 'identity',
   path: 'entity/id/{id}',
   synopsis: 'Shows, changes and deletes an entity by its ID.',
   description: 'Deleting an entity invalidates its tokens.',
@@ -53,16 +51,13 @@ export const identityEntityId = declare({
 });
 
 export const identityEntityNames = declare({
-  backend: 'identity',
   path: 'entity/name',
   synopsis: 'Lists the entities by name.',
   description: 'Lists the names of all entities.',
-  fields: {},
   operations: { list: { summary: 'List the entities by name.', access: 'token' } },
 });
 
 export const identityEntityName = declare({
-  backend: 'identity',
   path: 'entity/name/{name...}',
   synopsis: 'Shows, creates, changes and deletes an entity by its name.',
   description: 'Deleting an entity invalidates its tokens.',
@@ -84,7 +79,6 @@ export const identityEntityName = declare({
 });
 
 export const identityEntityBatchDelete = declare({
-  backend: 'identity',
   path: 'entity/batch-delete',
   synopsis: 'Deletes several entities.',
   description: 'Deletes every entity whose ID is given; unknown IDs are ignored.',
@@ -93,7 +87,6 @@ export const identityEntityBatchDelete = declare({
 });
 
 export const identityEntityMerge = declare({
-  backend: 'identity',
   path: 'entity/merge',
   synopsis: 'Merges entities into one.',
   description: `The aliases, groups, MFA secrets and tokens of the other entities move to to_entity_id. Their own policies and
@@ -156,7 +149,6 @@ const CANONICAL_ID = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityEntityAlias = declare({
-  backend: 'identity',
   path: 'entity-alias',
   synopsis: 'Creates or changes an alias of an entity.',
   description: `An alias maps a user of an auth method to an entity. Each entity has at most one alias for each auth
@@ -169,16 +161,13 @@ method. Without canonical_id a new entity is created.`,
 });
 
 export const identityEntityAliasIds = declare({
-  backend: 'identity',
   path: 'entity-alias/id',
   synopsis: 'Lists the aliases of all entities.',
   description: 'Shows the ID of each alias, with its details in key_info.',
-  fields: {},
   operations: { list: { summary: 'List the aliases by ID.', access: 'token' } },
 });
 
 export const identityEntityAliasId = declare({
-  backend: 'identity',
   path: 'entity-alias/id/{id}',
   synopsis: 'Shows, changes and deletes an alias.',
   description: 'If the user of a deleted alias logs in again, a new alias and entity are created.',
@@ -238,7 +227,6 @@ const GROUP_FIELDS = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityGroup = declare({
-  backend: 'identity',
   path: 'group',
   synopsis: 'Creates or changes a group.',
   description: `Members of a group have its policies, and those of all groups that it is in. With "id" or with the name of
@@ -252,16 +240,13 @@ an existing group the group is changed.`,
 });
 
 export const identityGroupIds = declare({
-  backend: 'identity',
   path: 'group/id',
   synopsis: 'Lists the groups by ID.',
   description: 'Shows the ID of each group, with its name and the number of its members in key_info.',
-  fields: {},
   operations: { list: { summary: 'List the groups by ID.', access: 'token' } },
 });
 
 export const identityGroupId = declare({
-  backend: 'identity',
   path: 'group/id/{id}',
   synopsis: 'Shows, changes and deletes a group by its ID.',
   description: 'Deleting a group removes its policies from its members immediately.',
@@ -278,16 +263,13 @@ export const identityGroupId = declare({
 });
 
 export const identityGroupNames = declare({
-  backend: 'identity',
   path: 'group/name',
   synopsis: 'Lists the groups by name.',
   description: 'Lists the names of all groups.',
-  fields: {},
   operations: { list: { summary: 'List the groups by name.', access: 'token' } },
 });
 
 export const identityGroupName = declare({
-  backend: 'identity',
   path: 'group/name/{name...}',
   synopsis: 'Shows, creates, changes and deletes a group by its name.',
   description: 'Deleting a group removes its policies from its members immediately.',
@@ -327,7 +309,6 @@ const GROUP_ALIAS_FIELDS = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityGroupAlias = declare({
-  backend: 'identity',
   path: 'group-alias',
   synopsis: 'Creates or changes the alias of an external group.',
   description: `An alias ties an external group to a group of an auth method: users that log in with it are members.
@@ -340,16 +321,13 @@ A group has one alias. Without canonical_id a new group is created.`,
 });
 
 export const identityGroupAliasIds = declare({
-  backend: 'identity',
   path: 'group-alias/id',
   synopsis: 'Lists the aliases of all groups.',
   description: 'Shows the ID of each alias, with its details in key_info.',
-  fields: {},
   operations: { list: { summary: 'List the aliases of groups by ID.', access: 'token' } },
 });
 
 export const identityGroupAliasId = declare({
-  backend: 'identity',
   path: 'group-alias/id/{id}',
   synopsis: 'Shows, changes and deletes the alias of a group.',
   description: 'Without its alias a group loses each member at the next login.',
@@ -377,7 +355,6 @@ const LOOKUP_FIELDS = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const identityLookupEntity = declare({
-  backend: 'identity',
   path: 'lookup/entity',
   synopsis: 'Finds an entity by its ID, its name or an alias.',
   description: 'Takes one of id, name, alias_id, or alias_name together with alias_mount_accessor.',
@@ -388,7 +365,6 @@ export const identityLookupEntity = declare({
 });
 
 export const identityLookupGroup = declare({
-  backend: 'identity',
   path: 'lookup/group',
   synopsis: 'Finds a group by its ID, its name or its alias.',
   description: 'Takes one of id, name, alias_id, or alias_name together with alias_mount_accessor.',

@@ -1,8 +1,10 @@
 /** The JWT/OIDC auth method: login with a JSON Web Token, or through an OpenID Connect provider. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
+
+const declare = declareIn('jwt');
 
 const ROLE = {
   type: 'string',
@@ -11,7 +13,6 @@ const ROLE = {
 } as const satisfies Field;
 
 export const jwtConfig = declare({
-  backend: 'jwt',
   path: 'config',
   synopsis: 'Configures how JWTs are validated.',
   description: `Specifies the issuer in one of four ways: by its address (oidc_discovery_url), by the address of its keys (jwks_url,
@@ -82,7 +83,6 @@ configuration.`,
 });
 
 export const jwtRoles = declare({
-  backend: 'jwt',
   path: 'role',
   synopsis: 'Lists the roles.',
   description: 'Lists the roles of this mount.',
@@ -91,7 +91,6 @@ export const jwtRoles = declare({
 });
 
 export const jwtRole = declare({
-  backend: 'jwt',
   path: 'role/{name}',
   synopsis: 'Creates, shows, changes and deletes a role.',
   description: `A role defines the required claims of a JWT, and the token that is issued.
@@ -172,7 +171,6 @@ Claims are named by themselves ("groups") or by a JSON pointer ("/resource/roles
 });
 
 export const jwtLogin = declare({
-  backend: 'jwt',
   path: 'login',
   synopsis: 'Logs in with a JSON Web Token.',
   description: 'Returns a token if the issuer signed the JWT and its claims match the role.',
@@ -204,7 +202,6 @@ const CLIENT_NONCE = {
 } as const satisfies Field;
 
 export const jwtOidcAuthUrl = declare({
-  backend: 'jwt',
   path: 'oidc/auth_url',
   logsIn: true,
   synopsis: 'Starts an OIDC login.',
@@ -221,7 +218,6 @@ server log.`,
 });
 
 export const jwtOidcCallback = declare({
-  backend: 'jwt',
   path: 'oidc/callback',
   logsIn: true,
   synopsis: 'Completes an OIDC login.',

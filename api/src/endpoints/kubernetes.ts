@@ -1,11 +1,12 @@
 /** Logging in as a service account of Kubernetes. */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
 
+const declare = declareIn('kubernetes');
+
 export const kubernetesConfig = declare({
-  backend: 'kubernetes',
   path: 'config',
   synopsis: 'Configures the Kubernetes API server.',
   description: `Sets the API server that validates service account tokens (TokenReview).
@@ -60,7 +61,6 @@ write replaces the whole configuration.`,
 });
 
 export const kubernetesRoles = declare({
-  backend: 'kubernetes',
   path: 'role',
   synopsis: 'Lists the roles.',
   description: 'Lists the roles of this mount.',
@@ -69,7 +69,6 @@ export const kubernetesRoles = declare({
 });
 
 export const kubernetesRole = declare({
-  backend: 'kubernetes',
   path: 'role/{name}',
   synopsis: 'Creates, shows, changes and deletes a role.',
   description: 'A role defines which service accounts may log in, and the tokens they get.',
@@ -112,7 +111,6 @@ export const kubernetesRole = declare({
 });
 
 export const kubernetesLogin = declare({
-  backend: 'kubernetes',
   path: 'login',
   synopsis: 'Logs a service account in.',
   description: 'Returns a token if Kubernetes validates the JWT and the role allows its service account.',

@@ -1,13 +1,14 @@
 /** KV version 2: documents with versions, soft deletion and metadata. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { LIST_PAGE, SCAN } from './paging.ts';
+
+const declare = declareIn('kv-v2');
 
 const PATH = { type: 'string', in: 'path', description: 'Path of the secret.' } as const satisfies Field;
 
 const MAX_VERSIONS = 'How many versions of a secret are kept; older ones are removed by later writes.';
 
 export const kvV2Config = declare({
-  backend: 'kv-v2',
   path: 'config',
   synopsis: 'Settings that apply to every secret of this mount.',
   description: `Where a secret has its own settings, the higher max_versions and the shorter
@@ -36,7 +37,6 @@ delete_version_after apply, and either can require cas.
 });
 
 export const kvV2Data = declare({
-  backend: 'kv-v2',
   path: 'data/{path...}',
   synopsis: 'Reads, writes, patches and deletes versions of a secret.',
   description: `A write stores "data" as a new version and leaves the older ones readable. A patch merges "data" into the current
@@ -79,7 +79,6 @@ const VERSIONS = {
 } as const satisfies Field;
 
 export const kvV2Delete = declare({
-  backend: 'kv-v2',
   path: 'delete/{path...}',
   synopsis: 'Marks versions as deleted.',
   description: `Marks the given versions as deleted. Reads no longer return them; their data stays and undelete
@@ -89,7 +88,6 @@ brings it back.`,
 });
 
 export const kvV2Undelete = declare({
-  backend: 'kv-v2',
   path: 'undelete/{path...}',
   synopsis: 'Undeletes versions.',
   description: 'Undeletes the given soft-deleted versions. Destroyed versions cannot be restored.',
@@ -98,7 +96,6 @@ export const kvV2Undelete = declare({
 });
 
 export const kvV2Destroy = declare({
-  backend: 'kv-v2',
   path: 'destroy/{path...}',
   synopsis: 'Permanently removes the data of versions.',
   description: 'Deletes the data of the given versions from the storage. Only their metadata stays.',
@@ -109,7 +106,6 @@ export const kvV2Destroy = declare({
 });
 
 export const kvV2Metadata = declare({
-  backend: 'kv-v2',
   path: 'metadata/{path...}',
   synopsis: 'Metadata and settings of a secret; lists secrets.',
   description: `Reads and changes the settings of one secret and describes its versions. A delete permanently removes the secret with
@@ -160,7 +156,6 @@ custom_metadata holds up to 64 string pairs, keys up to 128 and values up to 512
 });
 
 export const kvV2DetailedMetadata = declare({
-  backend: 'kv-v2',
   path: 'detailed-metadata/{path...}',
   synopsis: 'Lists secrets together with their metadata.',
   description: 'Like LIST on metadata/, with the metadata of each secret in key_info. Folders have none.',
@@ -169,7 +164,6 @@ export const kvV2DetailedMetadata = declare({
 });
 
 export const kvV2Subkeys = declare({
-  backend: 'kv-v2',
   path: 'subkeys/{path...}',
   synopsis: 'Shows the structure of a secret without its values.',
   description: `Reads a version of a secret and replaces every value by null, so that its structure can be seen by
@@ -183,7 +177,6 @@ those who may not see the values. Fields below "depth" levels are shown as null 
 });
 
 export const kvV2InvalidPath = declare({
-  backend: 'kv-v2',
   path: '{path...}',
   synopsis: 'Explains how this mount is addressed.',
   description: `Secrets of this mount are versioned: their data is under data/, their metadata under metadata/. The paths are

@@ -1,8 +1,10 @@
 /** Logging in with the name and password of an account in an LDAP directory. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { LDAP_CONNECTION } from './ldap-connection.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
+
+const declare = declareIn('ldap-auth');
 
 const NAME = {
   type: 'string',
@@ -12,7 +14,6 @@ const NAME = {
 } as const satisfies Field;
 
 export const ldapAuthConfig = declare({
-  backend: 'ldap-auth',
   path: 'config',
   synopsis: 'The directory, and how users and groups are found in it.',
   description: `With binddn and bindpass, or with discoverdn, a login searches userdn for the user. Otherwise it binds as
@@ -29,16 +30,13 @@ export const ldapAuthConfig = declare({
 });
 
 export const ldapAuthRotateRoot = declare({
-  backend: 'ldap-auth',
   path: 'config/rotate-root',
   synopsis: 'Rotates the bind password.',
   description: 'Gives binddn a new password, which only this mount knows.',
-  fields: {},
   operations: { update: { summary: 'Rotate the bind password.', access: 'token', status: 204 } },
 });
 
 export const ldapAuthGroups = declare({
-  backend: 'ldap-auth',
   path: 'groups',
   synopsis: 'Lists the groups that have policies.',
   description: 'Lists the groups of this mount, not those of the directory.',
@@ -47,7 +45,6 @@ export const ldapAuthGroups = declare({
 });
 
 export const ldapAuthGroup = declare({
-  backend: 'ldap-auth',
   path: 'groups/{name...}',
   synopsis: 'The policies of a group.',
   description:
@@ -64,7 +61,6 @@ export const ldapAuthGroup = declare({
 });
 
 export const ldapAuthUsers = declare({
-  backend: 'ldap-auth',
   path: 'users',
   synopsis: 'Lists the users that have policies or groups of their own.',
   description: 'Lists the users of this mount, not those of the directory.',
@@ -73,7 +69,6 @@ export const ldapAuthUsers = declare({
 });
 
 export const ldapAuthUser = declare({
-  backend: 'ldap-auth',
   path: 'users/{name...}',
   synopsis: 'Additional policies and groups of a user.',
   description: 'A user of the directory can log in without such an entry. A write replaces both lists.',
@@ -99,7 +94,6 @@ export const ldapAuthUser = declare({
 });
 
 export const ldapAuthLogin = declare({
-  backend: 'ldap-auth',
   path: 'login/{username...}',
   synopsis: 'Logs a user in.',
   description: `Returns a token when the directory accepts the password. A wrong password and an unknown user return the

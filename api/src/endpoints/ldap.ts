@@ -1,7 +1,9 @@
 /** The LDAP secrets engine: static roles, dynamic credentials and account check-out. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { LDAP_CONNECTION, LDAP_SCHEDULE } from './ldap-connection.ts';
 import { LIST_PAGE } from './paging.ts';
+
+const declare = declareIn('ldap');
 
 function named(what: string) {
   const description = `Name of the ${what}. It may contain slashes, and is lowercased.`;
@@ -16,7 +18,6 @@ const RETURNED = {
 } as const satisfies Field;
 
 export const ldapConfig = declare({
-  backend: 'ldap',
   path: 'config',
   synopsis: 'The directory, and the account that manages it.',
   description: `A write changes only the given fields. Dynamic users are still deleted after the configuration is. The
@@ -53,16 +54,13 @@ fields about logins and groups have no effect here.`,
 });
 
 export const ldapRotateRoot = declare({
-  backend: 'ldap',
   path: 'rotate-root',
   synopsis: 'Rotates the bind password.',
   description: 'Gives binddn a new password, which only the engine knows.',
-  fields: {},
   operations: { update: { summary: 'Rotate the bind password.', access: 'token', status: 204 } },
 });
 
 export const ldapStaticRole = declare({
-  backend: 'ldap',
   path: 'static-role/{name...}',
   synopsis: 'A role that rotates the password of an existing account.',
   description:
@@ -100,7 +98,6 @@ export const ldapStaticRole = declare({
 });
 
 export const ldapStaticCred = declare({
-  backend: 'ldap',
   path: 'static-cred/{name...}',
   synopsis: 'The password of a static role.',
   description: 'Shows the current and the previous password, and the seconds until the next rotation.',
@@ -109,7 +106,6 @@ export const ldapStaticCred = declare({
 });
 
 export const ldapRotateRole = declare({
-  backend: 'ldap',
   path: 'rotate-role/{name...}',
   synopsis: 'Rotates the password of a static role.',
   description: 'Rotates the password now. The rotation period restarts.',
@@ -118,7 +114,6 @@ export const ldapRotateRole = declare({
 });
 
 export const ldapRole = declare({
-  backend: 'ldap',
   path: 'role/{name...}',
   synopsis: 'A role that creates a user for each request.',
   description: `The LDIF templates, plain or in base64, can use .Username, .Password, .RoleName, .DisplayName, .IssueTime,
@@ -148,7 +143,6 @@ export const ldapRole = declare({
 });
 
 export const ldapCreds = declare({
-  backend: 'ldap',
   path: 'creds/{name...}',
   synopsis: 'Creates a user.',
   description: 'Creates a user in the directory. The engine deletes it when its lease ends.',
@@ -157,7 +151,6 @@ export const ldapCreds = declare({
 });
 
 export const ldapLibrary = declare({
-  backend: 'ldap',
   path: 'library/{name...}',
   synopsis: 'A set of accounts that are lent to one borrower at a time.',
   description: `The password of an account is rotated when it joins the set, and at each check-in. An account that is
@@ -190,7 +183,6 @@ checked out cannot be removed. A write changes only the given fields.`,
 });
 
 export const ldapLibraryStatus = declare({
-  backend: 'ldap',
   path: 'library/{name...}/status',
   synopsis: 'Shows which accounts are checked out.',
   description: 'Shows for each account whether it is available, or who has borrowed it.',
@@ -199,7 +191,6 @@ export const ldapLibraryStatus = declare({
 });
 
 export const ldapCheckOut = declare({
-  backend: 'ldap',
   path: 'library/{name...}/check-out',
   synopsis: 'Borrows an account.',
   description: 'Returns the name and password of an available account. It is checked in when its lease ends.',
@@ -211,7 +202,6 @@ export const ldapCheckOut = declare({
 });
 
 export const ldapCheckIn = declare({
-  backend: 'ldap',
   path: 'library/{name...}/check-in',
   synopsis: 'Returns borrowed accounts.',
   description:
@@ -221,7 +211,6 @@ export const ldapCheckIn = declare({
 });
 
 export const ldapManageCheckIn = declare({
-  backend: 'ldap',
   path: 'library/manage/{name...}/check-in',
   synopsis: 'Checks in accounts of any borrower.',
   description: 'Rotates their passwords and makes them available.',

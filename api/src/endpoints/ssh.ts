@@ -1,6 +1,8 @@
 /** Certificates and one-time passwords for SSH. The paths for multiple issuers come from OpenBao. */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
+
+const declare = declareIn('ssh');
 
 const ROLE = { role: { type: 'string', in: 'path', description: 'Name of the role.' } } as const;
 const ISSUER = {
@@ -67,7 +69,6 @@ const CERTIFICATE = {
 } as const;
 
 export const sshRoles = declare({
-  backend: 'ssh',
   path: 'roles',
   synopsis: 'Lists the roles.',
   description: 'Lists the roles of this mount, each with its key type.',
@@ -76,7 +77,6 @@ export const sshRoles = declare({
 });
 
 export const sshRole = declare({
-  backend: 'ssh',
   path: 'roles/{role}',
   synopsis: 'Creates, shows, replaces and deletes a role.',
   description:
@@ -235,7 +235,6 @@ export const sshRole = declare({
 });
 
 export const sshZeroAddress = declare({
-  backend: 'ssh',
   path: 'config/zeroaddress',
   synopsis: 'Roles that issue passwords for every address.',
   description: 'The ranges of these roles have no effect.',
@@ -250,7 +249,6 @@ export const sshZeroAddress = declare({
 });
 
 export const sshCreds = declare({
-  backend: 'ssh',
   path: 'creds/{role}',
   synopsis: 'Generates a one-time password.',
   description:
@@ -270,7 +268,6 @@ export const sshCreds = declare({
 });
 
 export const sshLookup = declare({
-  backend: 'ssh',
   path: 'lookup',
   synopsis: 'Finds the roles of a host.',
   description: 'Lists the roles whose ranges contain an address, and those for every address.',
@@ -281,7 +278,6 @@ export const sshLookup = declare({
 });
 
 export const sshVerify = declare({
-  backend: 'ssh',
   path: 'verify',
   synopsis: 'Verifies and consumes a one-time password.',
   description: 'Returns the user, address and role of a password to the helper on a host, once.',
@@ -304,7 +300,6 @@ export const sshVerify = declare({
 });
 
 export const sshConfigCa = declare({
-  backend: 'ssh',
   path: 'config/ca',
   synopsis: 'The key that signs certificates.',
   description: 'Generates or imports the key of the default issuer. The private key never leaves the server.',
@@ -320,16 +315,13 @@ export const sshConfigCa = declare({
 });
 
 export const sshPublicKey = declare({
-  backend: 'ssh',
   path: 'public_key',
   synopsis: 'The public key of the default issuer.',
   description: 'Returns one line of text, for TrustedUserCAKeys and known_hosts.',
-  fields: {},
   operations: { read: { summary: 'Fetch the public key.', access: 'unauthenticated' } },
 });
 
 export const sshSign = declare({
-  backend: 'ssh',
   path: 'sign/{role}',
   synopsis: 'Signs a public key.',
   description: 'Issues a certificate within the limits of the role. The server keeps no copy.',
@@ -342,7 +334,6 @@ export const sshSign = declare({
 });
 
 export const sshIssue = declare({
-  backend: 'ssh',
   path: 'issue/{role}',
   synopsis: 'Generates a key with its certificate.',
   description: 'Returns a new private key and its certificate. The server keeps neither.',
@@ -357,7 +348,6 @@ export const sshIssue = declare({
 });
 
 export const sshIssuers = declare({
-  backend: 'ssh',
   path: 'issuers',
   synopsis: 'Lists the issuers.',
   description: 'Lists the IDs of the issuers, each with its name and public key.',
@@ -366,7 +356,6 @@ export const sshIssuers = declare({
 });
 
 export const sshIssuersImport = declare({
-  backend: 'ssh',
   path: 'issuers/import',
   synopsis: 'Adds an issuer.',
   description:
@@ -386,7 +375,6 @@ export const sshIssuersImportNamed = declare({
 });
 
 export const sshIssuer = declare({
-  backend: 'ssh',
   path: 'issuer/{issuer_ref}',
   synopsis: 'Shows, renames and deletes an issuer.',
   description: 'An issuer is a key that signs certificates.',
@@ -406,7 +394,6 @@ export const sshIssuerPublicKey = declare({
 });
 
 export const sshConfigIssuers = declare({
-  backend: 'ssh',
   path: 'config/issuers',
   synopsis: 'The default issuer.',
   description: 'The default issuer signs for every role that does not specify an issuer.',
@@ -418,11 +405,9 @@ export const sshConfigIssuers = declare({
 });
 
 export const sshTidyDynamicKeys = declare({
-  backend: 'ssh',
   path: 'tidy/dynamic-keys',
   synopsis: 'Exists for scripts that remove dynamic keys.',
   description: 'Vault stored such keys before its version 1.13. A mount of this server has none.',
-  fields: {},
   operations: {
     delete: {
       summary: 'Report that no dynamic keys are stored.',

@@ -1,5 +1,5 @@
 /** Audit devices, audit hashes and audited request headers. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { FORWARDED_WRITE } from './placements.ts';
 
 const PATH = {
@@ -9,17 +9,14 @@ const PATH = {
   description: 'Name of the device, for example "file".',
 } as const satisfies Field;
 
-export const sysAudit = declare({
-  backend: 'sys',
+export const sysAudit = declareSys({
   path: 'audit',
   synopsis: 'Lists the audit devices.',
   description: 'Shows every audit device by its path, with its type and options.',
-  fields: {},
   operations: { read: { summary: 'List the audit devices.', access: 'sudo' } },
 });
 
-export const sysAuditPath = declare({
-  backend: 'sys',
+export const sysAuditPath = declareSys({
   path: 'audit/{path...}',
   synopsis: 'Enables and disables an audit device.',
   description: `An audit device logs one entry before each request takes effect and one before its response is sent. While devices are
@@ -68,8 +65,7 @@ Options of the type "syslog":
   },
 });
 
-export const sysAuditHash = declare({
-  backend: 'sys',
+export const sysAuditHash = declareSys({
   path: 'audit-hash/{path...}',
   synopsis: 'Hashes a text as an audit device does.',
   description: 'Use the hash to search the audit log for a known secret.',
@@ -86,17 +82,14 @@ export const sysAuditHash = declare({
   },
 });
 
-export const sysConfigAuditingRequestHeaders = declare({
-  backend: 'sys',
+export const sysConfigAuditingRequestHeaders = declareSys({
   path: 'config/auditing/request-headers',
   synopsis: 'Lists the request headers that are audited.',
   description: 'Shows each header with whether its value is hashed.',
-  fields: {},
   operations: { read: { summary: 'List the audited request headers.', access: 'sudo' } },
 });
 
-export const sysConfigAuditingRequestHeader = declare({
-  backend: 'sys',
+export const sysConfigAuditingRequestHeader = declareSys({
   path: 'config/auditing/request-headers/{header}',
   synopsis: 'Adds a request header to the audit log.',
   description: 'Adds, shows and removes one request header. Header names are case-insensitive.',

@@ -1,5 +1,5 @@
 /** sys/auth: enabling, listing and tuning auth methods. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { FORWARDED_WRITE } from './placements.ts';
 import { MOUNT_FIELDS, TUNE_FIELDS } from './sys-mounts.ts';
 
@@ -10,20 +10,17 @@ const AUTH_PATH = {
   description: 'Where the auth method is enabled below auth/, for example "userpass".',
 } as const satisfies Field;
 
-export const sysAuth = declare({
-  backend: 'sys',
+export const sysAuth = declareSys({
   path: 'auth',
   inNamespaces: true,
   synopsis: 'Lists the enabled auth methods.',
   description: 'Shows every auth method by its path below auth/, with its type, accessor and settings.',
-  fields: {},
   operations: {
     read: { summary: 'List the enabled auth methods.', access: 'token', onStandbyNode: 'serve' },
   },
 });
 
-export const sysAuthMount = declare({
-  backend: 'sys',
+export const sysAuthMount = declareSys({
   path: 'auth/{path...}',
   inNamespaces: true,
   synopsis: 'Enables, shows and disables an auth method.',
@@ -38,8 +35,7 @@ Disabling revokes every token that came from the method and deletes all its data
   },
 });
 
-export const sysAuthTune = declare({
-  backend: 'sys',
+export const sysAuthTune = declareSys({
   path: 'auth/{path...}/tune',
   inNamespaces: true,
   synopsis: 'Settings of an auth method.',

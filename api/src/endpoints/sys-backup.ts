@@ -1,5 +1,5 @@
 /** sys/replication/dr/backup/*, and Vault's sys/storage/raft/snapshot-auto/* over the same configurations. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { SUDO_CONTROL } from './sys-states.ts';
 
@@ -93,17 +93,14 @@ const TIME = {
   },
 } as const;
 
-export const sysBackupConfigs = declare({
-  backend: 'sys',
+export const sysBackupConfigs = declareSys({
   path: 'replication/dr/backup/config',
   synopsis: 'Lists the scheduled backups.',
   description: 'Each backup has a destination, a schedule and a retention.',
-  fields: {},
   operations: { list: { summary: 'List the backups.', access: 'sudo' } },
 });
 
-export const sysBackupConfig = declare({
-  backend: 'sys',
+export const sysBackupConfig = declareSys({
   path: 'replication/dr/backup/config/{name}',
   synopsis: 'Configures a scheduled backup.',
   description: `The server tests the destination before it stores the settings. They are replicated, so a promoted
@@ -113,8 +110,7 @@ minute, and seven full backups retained.`,
   operations: SETTINGS_OPERATIONS,
 });
 
-export const sysBackupStatus = declare({
-  backend: 'sys',
+export const sysBackupStatus = declareSys({
   path: 'replication/dr/backup/status',
   synopsis: 'Shows the status of backups and restore tests.',
   description: `The active cluster reads each destination to build the response. A DR secondary takes no backups:
@@ -124,7 +120,6 @@ Each item of "backups" has the "name", the recovery point "last_backup", the las
 "last_error", the task that is "running" or null, and the recovery "windows" and their "gaps". Its "recovery_window"
 has the earliest restorable time in "from", "from_any_node" and "from_current_keys", the "lost" times, the access of the
 other "nodes", and "warnings".`,
-  fields: {},
   operations: {
     read: {
       summary: 'Show the state of every backup.',
@@ -136,8 +131,7 @@ other "nodes", and "warnings".`,
   },
 });
 
-export const sysBackupRun = declare({
-  backend: 'sys',
+export const sysBackupRun = declareSys({
   path: 'replication/dr/backup/run/{name}',
   synopsis: 'Starts a backup now.',
   description:
@@ -158,8 +152,7 @@ export const sysBackupRun = declare({
   operations: { update: { summary: 'Start a backup.', ...SUDO_CONTROL } },
 });
 
-export const sysBackupVerify = declare({
-  backend: 'sys',
+export const sysBackupVerify = declareSys({
   path: 'replication/dr/backup/verify/{name}',
   synopsis: 'Verifies a backup with a restore test.',
   description: `Restores the files from the destination into an isolated scratch server, compares its Merkle root
@@ -169,8 +162,7 @@ progress and the result.`,
   operations: { update: { summary: 'Start a restore test.', ...SUDO_CONTROL } },
 });
 
-export const sysBackupFiles = declare({
-  backend: 'sys',
+export const sysBackupFiles = declareSys({
   path: 'replication/dr/backup/files',
   synopsis: 'Lists the files at a destination, and the recovery window.',
   description: `Changes nothing. On a new server, specify the destination by its fields. Returns "windows", each with "from" and
@@ -179,8 +171,7 @@ export const sysBackupFiles = declare({
   operations: { update: { summary: 'List the files.', ...SUDO_CONTROL } },
 });
 
-export const sysBackupRestore = declare({
-  backend: 'sys',
+export const sysBackupRestore = declareSys({
   path: 'replication/dr/backup/restore',
   synopsis: 'Restores this cluster to a point in time.',
   description: `The server stages the restored data and verifies its Merkle root before it changes anything. Later
@@ -229,8 +220,7 @@ specify the destination by its fields and set force.`,
   operations: { update: { summary: 'Restore a backup.', ...SUDO_CONTROL } },
 });
 
-export const sysBackupLoad = declare({
-  backend: 'sys',
+export const sysBackupLoad = declareSys({
   path: 'replication/dr/backup/load',
   synopsis: 'Loads a point in time beside the live data, to read or recover single items.',
   description: `Returns immediately. sys/storage/raft/snapshot-load shows the progress. The time may be later than the last
@@ -254,17 +244,14 @@ incremental backup. Without a name, the server chooses a backup that covers the 
   operations: { update: { summary: 'Load a backup.', ...SUDO_CONTROL } },
 });
 
-export const sysSnapshotAutoConfigs = declare({
-  backend: 'sys',
+export const sysSnapshotAutoConfigs = declareSys({
   path: 'storage/raft/snapshot-auto/config',
   synopsis: 'Lists the automated snapshots.',
   description: 'The same list as sys/replication/dr/backup/config.',
-  fields: {},
   operations: { list: { summary: 'List the configurations.', access: 'sudo' } },
 });
 
-export const sysSnapshotAutoConfig = declare({
-  backend: 'sys',
+export const sysSnapshotAutoConfig = declareSys({
   path: 'storage/raft/snapshot-auto/config/{name}',
   synopsis: 'Configures automated snapshots.',
   description: `A scheduled backup with Vault's defaults: interval is required, one snapshot is kept, and
@@ -273,8 +260,7 @@ incremental backups and restore tests are disabled.`,
   operations: SETTINGS_OPERATIONS,
 });
 
-export const sysSnapshotAutoStatus = declare({
-  backend: 'sys',
+export const sysSnapshotAutoStatus = declareSys({
   path: 'storage/raft/snapshot-auto/status/{name}',
   synopsis: 'Shows the last automated snapshot.',
   description: 'Shows when the last full backup ran, where its file is, and why it failed.',

@@ -1,5 +1,5 @@
 /** sys/capabilities: the capabilities of a token on given paths. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { SERVED_LOCALLY } from './placements.ts';
 
 const PATHS = {
@@ -15,8 +15,7 @@ const PATHS = {
 const RESPONSE_HELP = `The response has one list of capabilities for each path, and for a single path repeats it as
 "capabilities". "deny" means no access, "root" means full access.`;
 
-export const sysCapabilities = declare({
-  backend: 'sys',
+export const sysCapabilities = declareSys({
   path: 'capabilities',
   inNamespaces: true,
   synopsis: 'Shows what a token may do on paths.',
@@ -30,8 +29,7 @@ export const sysCapabilities = declare({
   },
 });
 
-export const sysCapabilitiesSelf = declare({
-  backend: 'sys',
+export const sysCapabilitiesSelf = declareSys({
   path: 'capabilities-self',
   inNamespaces: true,
   synopsis: 'Shows what the calling token may do on paths.',
@@ -52,8 +50,7 @@ export const sysCapabilitiesSelf = declare({
   },
 });
 
-export const sysCapabilitiesAccessor = declare({
-  backend: 'sys',
+export const sysCapabilitiesAccessor = declareSys({
   path: 'capabilities-accessor',
   inNamespaces: true,
   synopsis: 'Shows what the token behind an accessor may do on paths.',

@@ -1,8 +1,7 @@
 /** sys/closed: data that the conversion of a Vault or OpenBao snapshot has kept, but that is not served. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysClosed = declare({
-  backend: 'sys',
+export const sysClosed = declareSys({
   path: 'closed',
   synopsis: 'Lists the mounts and items of Vault or OpenBao that could not be converted.',
   description: `It covers all namespaces. The first page has all "mounts", and the database "connections" whose plugin is not registered. Each page has up to 1,000 "items", and "next" if more may follow.
@@ -18,8 +17,7 @@ To delete a closed mount, disable it.`,
   operations: { read: { summary: 'List the closed mounts and items.', access: 'sudo' } },
 });
 
-export const sysClosedItem = declare({
-  backend: 'sys',
+export const sysClosedItem = declareSys({
   path: 'closed/items/{id}',
   synopsis: 'Deletes a closed item with its stored entries.',
   description: 'This lifts no restriction. Its leases stay until sys/leases/revoke-force removes them.',
@@ -34,8 +32,7 @@ export const sysClosedItem = declare({
   },
 });
 
-export const sysClosedMountOpen = declare({
-  backend: 'sys',
+export const sysClosedMountOpen = declareSys({
   path: 'closed/mounts/{accessor}/open',
   synopsis: 'Opens a closed mount.',
   description:

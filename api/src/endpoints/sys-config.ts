@@ -1,9 +1,8 @@
 /** Settings of the HTTP interface that are kept in the storage. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { FORWARDED_WRITE } from './placements.ts';
 
-export const sysConfigCors = declare({
-  backend: 'sys',
+export const sysConfigCors = declareSys({
   path: 'config/cors',
   synopsis: 'Configures CORS.',
   description: `Shows, sets or removes the rules of cross-origin requests. Origins are compared as they are; "*" alone
@@ -19,8 +18,7 @@ allows all.`,
   },
 });
 
-export const sysConfigGroupPolicyApplication = declare({
-  backend: 'sys',
+export const sysConfigGroupPolicyApplication = declareSys({
   path: 'config/group-policy-application',
   synopsis: 'Sets where the policies of groups apply.',
   description:
@@ -34,17 +32,14 @@ export const sysConfigGroupPolicyApplication = declare({
   },
 });
 
-export const sysConfigUiHeaders = declare({
-  backend: 'sys',
+export const sysConfigUiHeaders = declareSys({
   path: 'config/ui/headers',
   synopsis: 'Lists the headers set for the Web UI.',
   description: 'Lists the names of the response headers that are set for the Web UI.',
-  fields: {},
   operations: { list: { summary: 'List header names.', access: 'sudo' } },
 });
 
-export const sysConfigUiHeader = declare({
-  backend: 'sys',
+export const sysConfigUiHeader = declareSys({
   path: 'config/ui/headers/{header}',
   synopsis: 'A response header of the Web UI.',
   description: 'Shows, sets or removes a response header that the Web UI is served with.',

@@ -1,5 +1,5 @@
 /** sys/replication/dr/drill/*: the rehearsal of a failover on a copy of a DR secondary. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { DR_OPERATION } from './sys-states.ts';
 
@@ -13,8 +13,7 @@ const IN_BOTH_ROLES = {
 
 const ID = { id: { type: 'string', pasted: true, required: true, description: 'ID of the drill.' } } as const;
 
-export const sysDrillStart = declare({
-  backend: 'sys',
+export const sysDrillStart = declareSys({
   path: 'replication/dr/drill/start',
   synopsis: 'Rehearses a failover on an isolated copy of this DR secondary.',
   description: `Copies the data, promotes the copy, runs the checks against it, discards it and signs a record. The
@@ -42,8 +41,7 @@ copy makes no outbound connections, and replication continues. Immediately retur
   operations: { update: { summary: 'Start a drill.', ...DR_OPERATION } },
 });
 
-export const sysDrillRequest = declare({
-  backend: 'sys',
+export const sysDrillRequest = declareSys({
   path: 'replication/dr/drill/request',
   synopsis: 'Passes one request to the copy that a drill holds.',
   description: 'The copy authorizes the request by the token in its headers, as a primary does.',
@@ -58,8 +56,7 @@ export const sysDrillRequest = declare({
   operations: { update: { summary: 'Send a request to the copy.', ...DR_OPERATION } },
 });
 
-export const sysDrillFinish = declare({
-  backend: 'sys',
+export const sysDrillFinish = declareSys({
   path: 'replication/dr/drill/finish',
   synopsis: 'Ends a drill.',
   description:
@@ -72,17 +69,14 @@ export const sysDrillFinish = declare({
   operations: { update: { summary: 'End the drill.', ...DR_OPERATION, status: 204 } },
 });
 
-export const sysDrillStatus = declare({
-  backend: 'sys',
+export const sysDrillStatus = declareSys({
   path: 'replication/dr/drill/status',
   synopsis: 'Shows the running drill and the earlier ones.',
   description: 'Also gives the public key that verifies the records of this replication set.',
-  fields: {},
   operations: { read: { summary: 'Show the drills.', ...IN_BOTH_ROLES } },
 });
 
-export const sysDrillRecord = declare({
-  backend: 'sys',
+export const sysDrillRecord = declareSys({
   path: 'replication/dr/drill/record/{id}',
   synopsis: 'Returns the signed record of a drill.',
   description:
@@ -91,8 +85,7 @@ export const sysDrillRecord = declare({
   operations: { read: { summary: 'Read the record.', ...IN_BOTH_ROLES } },
 });
 
-export const sysDrillVerify = declare({
-  backend: 'sys',
+export const sysDrillVerify = declareSys({
   path: 'replication/dr/drill/verify',
   synopsis: 'Verifies that a cluster of this replication set signed a drill record.',
   description: 'Takes a record as drill/record returns it.',

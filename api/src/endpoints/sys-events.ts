@@ -1,8 +1,7 @@
 /** sys/events: event notifications. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysEventsSubscribe = declare({
-  backend: 'sys',
+export const sysEventsSubscribe = declareSys({
   path: 'events/subscribe/{type...}',
   inNamespaces: true,
   synopsis: 'Streams event notifications over a WebSocket.',

@@ -1,5 +1,5 @@
 /** sys/export: migrating the data back to Vault or OpenBao. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { OVERRIDES } from '../overrides.ts';
 
@@ -10,8 +10,7 @@ const NONCE = {
   nonce: { type: 'string', uuid: true, pasted: true, required: true, description: 'Nonce of the export.' },
 } as const;
 
-export const sysExport = declare({
-  backend: 'sys',
+export const sysExport = declareSys({
   path: 'export',
   synopsis: 'Prepares, shows or cancels an export to Vault or OpenBao.',
   description: `An export adds the data of this cluster to a snapshot of an empty Vault or OpenBao server, which then restores it.
@@ -70,8 +69,7 @@ A dry run begins at once, and changes nothing. An export first needs a quorum of
   },
 });
 
-export const sysExportUpdate = declare({
-  backend: 'sys',
+export const sysExportUpdate = declareSys({
   path: 'export/update',
   synopsis: 'Accepts one key share for an export.',
   description: `Key holders need no token, only the nonce. Without a key, the response shows the progress and the address of the
@@ -90,8 +88,7 @@ target. Under an auto seal the shares are recovery keys.`,
   },
 });
 
-export const sysExportStart = declare({
-  backend: 'sys',
+export const sysExportStart = declareSys({
   path: 'export/start',
   synopsis: 'Stops writes, and reads the data for an authorized export.',
   description: `From now on the cluster refuses writes, and rotates and revokes nothing. That ends when the export fails or is
@@ -100,8 +97,7 @@ cancelled, or when the token that prepared it has not read sys/export for 30 sec
   operations: { update: { summary: 'Start the export.', ...BY_ROOT } },
 });
 
-export const sysExportSnapshot = declare({
-  backend: 'sys',
+export const sysExportSnapshot = declareSys({
   path: 'export/snapshot',
   synopsis: 'Sends the snapshot of an export that is ready.',
   description: `The snapshot is encrypted with the keys of the target. Complete the export before the target restores it. Only the
@@ -110,8 +106,7 @@ token that prepared the export may call it.`,
   operations: { read: { summary: 'Download the snapshot.', ...BY_ROOT, stream: 'download' } },
 });
 
-export const sysExportComplete = declare({
-  backend: 'sys',
+export const sysExportComplete = declareSys({
   path: 'export/complete',
   synopsis: 'Takes this cluster out of service for the target of an export.',
   description: `When it succeeds, neither this cluster nor a promoted DR secondary serves clients, rotates or revokes. Only the

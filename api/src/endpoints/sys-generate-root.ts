@@ -1,5 +1,5 @@
 /** sys/*: generating root tokens and DR operation tokens with a quorum of key shares. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { ALWAYS, UNSEALED } from './sys-states.ts';
 
@@ -67,33 +67,28 @@ const ROOT_UPDATE = {
   operations: { update: { summary: 'Submit a key share.', states: ALWAYS, ...UNAUTHENTICATED } },
 } as const;
 
-export const sysGenerateRootAttempt = declare({
-  backend: 'sys',
+export const sysGenerateRootAttempt = declareSys({
   path: 'generate-root/attempt',
   ...ROOT_ATTEMPT,
 });
 
-export const sysGenerateRootUpdate = declare({
-  backend: 'sys',
+export const sysGenerateRootUpdate = declareSys({
   path: 'generate-root/update',
   ...ROOT_UPDATE,
 });
 
 /** The path that OpenBao's CLI uses since version 2.5. */
-export const sysGenerateRootTokenAttempt = declare({
-  backend: 'sys',
+export const sysGenerateRootTokenAttempt = declareSys({
   path: 'generate-root-token/attempt',
   ...ROOT_ATTEMPT,
 });
 
-export const sysGenerateRootTokenUpdate = declare({
-  backend: 'sys',
+export const sysGenerateRootTokenUpdate = declareSys({
   path: 'generate-root-token/update',
   ...ROOT_UPDATE,
 });
 
-export const sysGenerateOperationTokenAttempt = declare({
-  backend: 'sys',
+export const sysGenerateOperationTokenAttempt = declareSys({
   path: 'replication/dr/secondary/generate-operation-token/attempt',
   synopsis: 'Starts, shows or cancels the generation of a DR operation token.',
   description: `Generates the token that can promote, reattach or disable this DR secondary, from a quorum of its primary's key
@@ -109,8 +104,7 @@ ${PROCEDURE_HELP}`,
   },
 });
 
-export const sysGenerateOperationTokenUpdate = declare({
-  backend: 'sys',
+export const sysGenerateOperationTokenUpdate = declareSys({
   path: 'replication/dr/secondary/generate-operation-token/update',
   synopsis: 'Accepts one key share for a DR operation token.',
   description: PROCEDURE_HELP,
@@ -130,8 +124,7 @@ export const sysGenerateOperationTokenUpdate = declare({
   operations: { update: { summary: 'Submit a key share.', states: ALWAYS, ...UNAUTHENTICATED } },
 });
 
-export const sysDecodeToken = declare({
-  backend: 'sys',
+export const sysDecodeToken = declareSys({
   path: 'decode-token',
   synopsis: 'Decodes a generated token with its one-time password.',
   description: `Combines encoded_token with the one-time password of its attempt. The same can be done anywhere

@@ -2,7 +2,7 @@
  * sys/import: endpoints that `operator import` needs because the usual ones generate IDs, numbers and timestamps themselves.
  * Fields are named as in the source server's read responses. These paths can write to every mount, as a root token can.
  */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { awsAuthRole } from './aws-auth.ts';
 import { mfaEnforcement, mfaTotpMethods } from './identity-mfa.ts';
 import { OIDC_CLIENT_FIELDS } from './identity-oidc-provider.ts';
@@ -30,8 +30,7 @@ const MEMBER = {
   last_update_time: TIME,
 } as const;
 
-export const sysImportJournal = declare({
-  backend: 'sys',
+export const sysImportJournal = declareSys({
   path: 'import/journal/{section}',
   inNamespaces: true,
   synopsis: 'Stores the journal of an import.',
@@ -56,8 +55,7 @@ On a generated deployment or a self-initialized cluster, a read also returns "se
   },
 });
 
-export const sysImportAccessor = declare({
-  backend: 'sys',
+export const sysImportAccessor = declareSys({
   path: 'import/accessor',
   inNamespaces: true,
   synopsis: 'Gives a mount its old accessor.',
@@ -72,8 +70,7 @@ export const sysImportAccessor = declare({
   },
 });
 
-export const sysImportSecret = declare({
-  backend: 'sys',
+export const sysImportSecret = declareSys({
   path: 'import/secret',
   inNamespaces: true,
   synopsis: 'Stores a KV secret with its old history.',
@@ -90,8 +87,7 @@ may come in several requests. A version without data counts as destroyed.`,
   },
 });
 
-export const sysImportEntity = declare({
-  backend: 'sys',
+export const sysImportEntity = declareSys({
   path: 'import/entity',
   inNamespaces: true,
   changesMount: 'identity/',
@@ -108,8 +104,7 @@ export const sysImportEntity = declare({
   },
 });
 
-export const sysImportGroup = declare({
-  backend: 'sys',
+export const sysImportGroup = declareSys({
   path: 'import/group',
   inNamespaces: true,
   changesMount: 'identity/',
@@ -131,8 +126,7 @@ export const sysImportGroup = declare({
   operations: { update: { summary: 'Store a group.', access: 'sudo', onPerformanceSecondary: 'forward' } },
 });
 
-export const sysImportMfaMethod = declare({
-  backend: 'sys',
+export const sysImportMfaMethod = declareSys({
   path: 'import/mfa-method',
   inNamespaces: true,
   changesMount: 'identity/',
@@ -146,8 +140,7 @@ export const sysImportMfaMethod = declare({
 
 const { period, algorithm, digits, skew } = mfaTotpMethods.fields;
 
-export const sysImportMfaSecret = declare({
-  backend: 'sys',
+export const sysImportMfaSecret = declareSys({
   path: 'import/mfa-secret',
   inNamespaces: true,
   changesMount: 'identity/',
@@ -164,8 +157,7 @@ export const sysImportMfaSecret = declare({
   },
 });
 
-export const sysImportMfaEnforcement = declare({
-  backend: 'sys',
+export const sysImportMfaEnforcement = declareSys({
   path: 'import/mfa-enforcement',
   inNamespaces: true,
   changesMount: 'identity/',
@@ -178,8 +170,7 @@ export const sysImportMfaEnforcement = declare({
   },
 });
 
-export const sysImportOidcClient = declare({
-  backend: 'sys',
+export const sysImportOidcClient = declareSys({
   path: 'import/oidc-client',
   inNamespaces: true,
   changesMount: 'identity/',
@@ -196,8 +187,7 @@ export const sysImportOidcClient = declare({
   },
 });
 
-export const sysImportSecretId = declare({
-  backend: 'sys',
+export const sysImportSecretId = declareSys({
   path: 'import/secret-id',
   inNamespaces: true,
   synopsis: 'Stores a secret ID of AppRole by its hash.',
@@ -238,8 +228,7 @@ const KEY = {
   name: { type: 'string', default: '', description: 'Its name.' },
 } as const;
 
-export const sysImportSshIssuer = declare({
-  backend: 'sys',
+export const sysImportSshIssuer = declareSys({
   path: 'import/ssh-issuer',
   inNamespaces: true,
   synopsis: 'Stores an SSH issuer with its old ID.',
@@ -253,8 +242,7 @@ export const sysImportSshIssuer = declare({
   },
 });
 
-export const sysImportPkiKey = declare({
-  backend: 'sys',
+export const sysImportPkiKey = declareSys({
   path: 'import/pki-key',
   inNamespaces: true,
   synopsis: 'Stores a PKI key with its old ID.',
@@ -282,8 +270,7 @@ const CERTIFICATE = {
   certificate: { type: 'string', required: true, public: true, description: 'The certificate in PEM.' },
 } as const;
 
-export const sysImportPkiIssuer = declare({
-  backend: 'sys',
+export const sysImportPkiIssuer = declareSys({
   path: 'import/pki-issuer',
   inNamespaces: true,
   synopsis: 'Stores a PKI issuer with its old ID.',
@@ -302,8 +289,7 @@ export const sysImportPkiIssuer = declare({
   },
 });
 
-export const sysImportPkiCertificate = declare({
-  backend: 'sys',
+export const sysImportPkiCertificate = declareSys({
   path: 'import/pki-certificate',
   inNamespaces: true,
   synopsis: 'Stores an issued certificate with its old revocation.',
@@ -314,8 +300,7 @@ export const sysImportPkiCertificate = declare({
   },
 });
 
-export const sysImportRevocationList = declare({
-  backend: 'sys',
+export const sysImportRevocationList = declareSys({
   path: 'import/revocation-list',
   inNamespaces: true,
   synopsis: 'Stores a revocation list of certificate logins by its serial numbers.',
@@ -332,8 +317,7 @@ export const sysImportRevocationList = declare({
 
 const { role: _role, ...AWS_ROLE } = awsAuthRole.fields;
 
-export const sysImportAwsRole = declare({
-  backend: 'sys',
+export const sysImportAwsRole = declareSys({
   path: 'import/aws-role',
   inNamespaces: true,
   synopsis: 'Stores a role of AWS logins with its IDs.',
@@ -351,8 +335,7 @@ export const sysImportAwsRole = declare({
   },
 });
 
-export const sysImportAwsInstance = declare({
-  backend: 'sys',
+export const sysImportAwsInstance = declareSys({
   path: 'import/aws-instance',
   inNamespaces: true,
   synopsis: 'Stores an entry of the identity access list of AWS logins.',
@@ -373,8 +356,7 @@ export const sysImportAwsInstance = declare({
   },
 });
 
-export const sysImportAwsDeniedTag = declare({
-  backend: 'sys',
+export const sysImportAwsDeniedTag = declareSys({
   path: 'import/aws-denied-tag',
   inNamespaces: true,
   synopsis: 'Stores an entry of the role tag deny list of AWS logins.',
@@ -390,8 +372,7 @@ export const sysImportAwsDeniedTag = declare({
   },
 });
 
-export const sysImportBatchTokens = declare({
-  backend: 'sys',
+export const sysImportBatchTokens = declareSys({
   path: 'import/batch-tokens',
   synopsis: 'Controls how long the batch tokens of a restored Vault or OpenBao are accepted.',
   description: `They are decrypted with the encryption keys of the source. Anyone who can open one of its snapshots can forge such a

@@ -1,14 +1,12 @@
 /** sys/internal: discovery endpoints for the CLI and the Web UI. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysInternalUiMounts = declare({
-  backend: 'sys',
+export const sysInternalUiMounts = declareSys({
   path: 'internal/ui/mounts',
   inNamespaces: true,
   synopsis: 'Mounts that the caller can see.',
   description: `Shows the secrets engines and auth methods that the caller's policies reach. Without a token only mounts
 whose listing_visibility is "unauth" are shown, with little about them.`,
-  fields: {},
   operations: {
     read: {
       summary: 'List the mounts that the caller can see.',
@@ -19,8 +17,7 @@ whose listing_visibility is "unauth" are shown, with little about them.`,
   },
 });
 
-export const sysInternalUiMount = declare({
-  backend: 'sys',
+export const sysInternalUiMount = declareSys({
   path: 'internal/ui/mounts/{path...}',
   inNamespaces: true,
   synopsis: 'The mount that serves a path.',
@@ -37,18 +34,15 @@ Clients ask it to learn which version of kv they talk to.`,
   },
 });
 
-export const sysInternalUiNamespaces = declare({
-  backend: 'sys',
+export const sysInternalUiNamespaces = declareSys({
   path: 'internal/ui/namespaces',
   inNamespaces: true,
   synopsis: 'Namespaces that the caller can see.',
   description: 'Lists the descendants in which the caller has any capability.',
-  fields: {},
   operations: { read: { summary: 'List namespaces.', access: 'unauthenticated', refusesEndedToken: true } },
 });
 
-export const sysInternalUiResultantAcl = declare({
-  backend: 'sys',
+export const sysInternalUiResultantAcl = declareSys({
   path: 'internal/ui/resultant-acl',
   inNamespaces: true,
   synopsis: 'The combined ACL of the caller.',
@@ -64,13 +58,11 @@ export const sysInternalUiResultantAcl = declare({
   operations: { read: { summary: "Show the caller's rules.", access: 'token', onStandbyNode: 'serve' } },
 });
 
-export const sysInternalUiFeatureFlags = declare({
-  backend: 'sys',
+export const sysInternalUiFeatureFlags = declareSys({
   path: 'internal/ui/feature-flags',
   inNamespaces: true,
   synopsis: 'Features that a user interface may ask for.',
   description: 'Lists the names of enabled features. There are none.',
-  fields: {},
   operations: {
     read: {
       summary: 'List feature flags.',
@@ -82,8 +74,7 @@ export const sysInternalUiFeatureFlags = declare({
   },
 });
 
-export const sysInternalSpecsOpenapi = declare({
-  backend: 'sys',
+export const sysInternalSpecsOpenapi = declareSys({
   path: 'internal/specs/openapi',
   inNamespaces: true,
   synopsis: 'The OpenAPI document of this server.',

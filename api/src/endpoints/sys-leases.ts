@@ -1,5 +1,5 @@
 /** sys/leases: looking up, renewing and revoking leases. Includes the paths from before Vault 0.8. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { SERVED_LOCALLY } from './placements.ts';
 
 const LEASE_ID = {
@@ -78,8 +78,7 @@ const REVOKE_FORCE = {
   },
 } as const;
 
-export const sysLeasesLookup = declare({
-  backend: 'sys',
+export const sysLeasesLookup = declareSys({
   path: 'leases/lookup',
   inNamespaces: true,
   synopsis: 'Shows a lease.',
@@ -91,8 +90,7 @@ export const sysLeasesLookup = declare({
   },
 });
 
-export const sysLeasesLookupPrefix = declare({
-  backend: 'sys',
+export const sysLeasesLookupPrefix = declareSys({
   path: 'leases/lookup/{prefix...}',
   inNamespaces: true,
   synopsis: 'Lists lease IDs below a prefix.',
@@ -101,8 +99,7 @@ export const sysLeasesLookupPrefix = declare({
   operations: { list: { summary: 'List lease IDs below a prefix.', access: 'sudo' } },
 });
 
-export const sysLeasesRenew = declare({
-  backend: 'sys',
+export const sysLeasesRenew = declareSys({
   path: 'leases/renew',
   renews: true,
   inNamespaces: true,
@@ -112,8 +109,7 @@ export const sysLeasesRenew = declare({
   operations: RENEW,
 });
 
-export const sysLeasesRenewId = declare({
-  backend: 'sys',
+export const sysLeasesRenewId = declareSys({
   path: 'leases/renew/{url_lease_id...}',
   renews: true,
   inNamespaces: true,
@@ -123,8 +119,7 @@ export const sysLeasesRenewId = declare({
   operations: RENEW,
 });
 
-export const sysRenew = declare({
-  backend: 'sys',
+export const sysRenew = declareSys({
   path: 'renew',
   renews: true,
   inNamespaces: true,
@@ -134,8 +129,7 @@ export const sysRenew = declare({
   operations: RENEW,
 });
 
-export const sysRenewId = declare({
-  backend: 'sys',
+export const sysRenewId = declareSys({
   path: 'renew/{url_lease_id...}',
   renews: true,
   inNamespaces: true,
@@ -145,8 +139,7 @@ export const sysRenewId = declare({
   operations: RENEW,
 });
 
-export const sysLeasesRevoke = declare({
-  backend: 'sys',
+export const sysLeasesRevoke = declareSys({
   path: 'leases/revoke',
   inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
@@ -155,8 +148,7 @@ export const sysLeasesRevoke = declare({
   operations: REVOKE,
 });
 
-export const sysLeasesRevokeId = declare({
-  backend: 'sys',
+export const sysLeasesRevokeId = declareSys({
   path: 'leases/revoke/{url_lease_id...}',
   inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
@@ -165,8 +157,7 @@ export const sysLeasesRevokeId = declare({
   operations: REVOKE,
 });
 
-export const sysRevoke = declare({
-  backend: 'sys',
+export const sysRevoke = declareSys({
   path: 'revoke',
   inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
@@ -175,8 +166,7 @@ export const sysRevoke = declare({
   operations: REVOKE,
 });
 
-export const sysRevokeId = declare({
-  backend: 'sys',
+export const sysRevokeId = declareSys({
   path: 'revoke/{url_lease_id...}',
   inNamespaces: true,
   synopsis: REVOKE_SYNOPSIS,
@@ -185,8 +175,7 @@ export const sysRevokeId = declare({
   operations: REVOKE,
 });
 
-export const sysLeasesRevokePrefix = declare({
-  backend: 'sys',
+export const sysLeasesRevokePrefix = declareSys({
   path: 'leases/revoke-prefix/{prefix...}',
   inNamespaces: true,
   synopsis: PREFIX_SYNOPSIS,
@@ -195,8 +184,7 @@ export const sysLeasesRevokePrefix = declare({
   operations: REVOKE_PREFIX,
 });
 
-export const sysRevokePrefix = declare({
-  backend: 'sys',
+export const sysRevokePrefix = declareSys({
   path: 'revoke-prefix/{prefix...}',
   inNamespaces: true,
   synopsis: PREFIX_SYNOPSIS,
@@ -205,8 +193,7 @@ export const sysRevokePrefix = declare({
   operations: REVOKE_PREFIX,
 });
 
-export const sysLeasesRevokeForce = declare({
-  backend: 'sys',
+export const sysLeasesRevokeForce = declareSys({
   path: 'leases/revoke-force/{prefix...}',
   inNamespaces: true,
   synopsis: FORCE_SYNOPSIS,
@@ -215,8 +202,7 @@ export const sysLeasesRevokeForce = declare({
   operations: REVOKE_FORCE,
 });
 
-export const sysRevokeForce = declare({
-  backend: 'sys',
+export const sysRevokeForce = declareSys({
   path: 'revoke-force/{prefix...}',
   inNamespaces: true,
   synopsis: FORCE_SYNOPSIS,
@@ -225,19 +211,16 @@ export const sysRevokeForce = declare({
   operations: REVOKE_FORCE,
 });
 
-export const sysLeasesTidy = declare({
-  backend: 'sys',
+export const sysLeasesTidy = declareSys({
   path: 'leases/tidy',
   inNamespaces: true,
   synopsis: 'Removes index entries that point to no lease.',
   description: `Starts a background scan of the lease and token indexes. Index entries are written and removed
 atomically with their leases, so it should find nothing; the server log shows what it removed.`,
-  fields: {},
   operations: { update: { summary: 'Start tidying.', access: 'token', onPerformanceSecondary: 'local' } },
 });
 
-export const sysLeasesCount = declare({
-  backend: 'sys',
+export const sysLeasesCount = declareSys({
   path: 'leases/count',
   inNamespaces: true,
   synopsis: 'Counts leases whose engines could not revoke them.',
@@ -247,8 +230,7 @@ export const sysLeasesCount = declare({
   operations: { read: { summary: 'Count irrevocable leases.', access: 'token' } },
 });
 
-export const sysLeases = declare({
-  backend: 'sys',
+export const sysLeases = declareSys({
   path: 'leases',
   inNamespaces: true,
   synopsis: 'Lists leases whose engines could not revoke them.',

@@ -1,8 +1,7 @@
 /** Users that are locked out after too many failed logins. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysLockedUsers = declare({
-  backend: 'sys',
+export const sysLockedUsers = declareSys({
   path: 'locked-users',
   inNamespaces: true,
   synopsis: 'Lists the users that are locked out.',
@@ -17,8 +16,7 @@ export const sysLockedUsers = declare({
   operations: { read: { summary: 'List the users that are locked out.', access: 'token' } },
 });
 
-export const sysLockedUserUnlock = declare({
-  backend: 'sys',
+export const sysLockedUserUnlock = declareSys({
   path: 'locked-users/{mount_accessor}/unlock/{alias_identifier...}',
   inNamespaces: true,
   synopsis: 'Unlocks a user.',

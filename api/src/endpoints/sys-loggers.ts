@@ -1,5 +1,5 @@
 /** sys/loggers: the server's log levels. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { CONTROL } from './sys-states.ts';
 
 const LEVEL = {
@@ -8,8 +8,7 @@ const LEVEL = {
   description: 'Log level: trace, debug, info, warn or error.',
 } as const;
 
-export const sysLoggers = declare({
-  backend: 'sys',
+export const sysLoggers = declareSys({
   path: 'loggers',
   synopsis: 'Shows or sets the log level of this node.',
   description: `Levels are per subsystem. A level set here lasts until the server stops or reloads its
@@ -22,8 +21,7 @@ configuration; a delete returns to the configured level.`,
   },
 });
 
-export const sysLogger = declare({
-  backend: 'sys',
+export const sysLogger = declareSys({
   path: 'loggers/{name}',
   synopsis: 'Shows or sets the log level of one subsystem of this node.',
   description: 'As sys/loggers, for one subsystem, such as core or replication.',

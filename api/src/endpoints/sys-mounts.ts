@@ -1,5 +1,5 @@
 /** Secrets engines and where they are mounted. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { FORWARDED_WRITE } from './placements.ts';
 
 /** The fields that create a mount, for secrets engines and auth methods alike. */
@@ -92,20 +92,17 @@ const MOUNT_PATH = {
   description: 'Where the secrets engine is mounted, for example "secret".',
 } as const satisfies Field;
 
-export const sysMounts = declare({
-  backend: 'sys',
+export const sysMounts = declareSys({
   path: 'mounts',
   inNamespaces: true,
   synopsis: 'Lists the mounted secrets engines.',
   description: 'Shows every secrets engine by its path, with its type, accessor, options and settings.',
-  fields: {},
   operations: {
     read: { summary: 'List the mounted secrets engines.', access: 'token', onStandbyNode: 'serve' },
   },
 });
 
-export const sysMount = declare({
-  backend: 'sys',
+export const sysMount = declareSys({
   path: 'mounts/{path...}',
   inNamespaces: true,
   synopsis: 'Mounts, shows and unmounts a secrets engine.',
@@ -120,8 +117,7 @@ Unmounting revokes all leases of the mount and deletes all its data.`,
   },
 });
 
-export const sysMountTune = declare({
-  backend: 'sys',
+export const sysMountTune = declareSys({
   path: 'mounts/{path...}/tune',
   inNamespaces: true,
   synopsis: 'Settings of a mount.',

@@ -1,6 +1,6 @@
 /** Namespaces: isolated sets of mounts, policies, tokens and identities in one cluster. */
 
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { SCAN } from './paging.ts';
 
 const WRITE = { access: 'token', onPerformanceSecondary: 'forward' } as const;
@@ -12,8 +12,7 @@ const DESCENDANT = {
   description: 'A descendant of the namespace of the request. Empty means that namespace itself.',
 } as const satisfies Field;
 
-export const sysNamespaces = declare({
-  backend: 'sys',
+export const sysNamespaces = declareSys({
   path: 'namespaces',
   inNamespaces: true,
   synopsis: 'Lists the child namespaces.',
@@ -22,8 +21,7 @@ export const sysNamespaces = declare({
   operations: { list: { summary: 'List the child namespaces.', access: 'token' } },
 });
 
-export const sysNamespace = declare({
-  backend: 'sys',
+export const sysNamespace = declareSys({
   path: 'namespaces/{path...}',
   inNamespaces: true,
   synopsis: 'Shows, creates, changes and deletes a child namespace.',
@@ -47,8 +45,7 @@ X-Vault-Namespace, or at the start of their path. Deleting one revokes its token
   },
 });
 
-export const sysNamespaceLock = declare({
-  backend: 'sys',
+export const sysNamespaceLock = declareSys({
   path: 'namespaces/api-lock/lock/{path...}',
   inNamespaces: true,
   synopsis: 'Locks the API of a namespace.',
@@ -58,8 +55,7 @@ still expire. The response has the unlock key.`,
   operations: { update: { summary: 'Lock a namespace.', ...WRITE } },
 });
 
-export const sysNamespaceUnlock = declare({
-  backend: 'sys',
+export const sysNamespaceUnlock = declareSys({
   path: 'namespaces/api-lock/unlock/{path...}',
   inNamespaces: true,
   synopsis: 'Unlocks the API of a namespace.',

@@ -1,5 +1,5 @@
 /** The built-in backends and the registered external plugins. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
 const KIND = { type: 'string', in: 'path', description: '"auth", "database" or "secret".' } as const;
 const NAME = { type: 'string', in: 'path', description: 'Name of the plugin.' } as const;
@@ -40,22 +40,19 @@ const REGISTRATION = {
   },
 } as const;
 
-export const sysPluginsCatalog = declare({
-  backend: 'sys',
+export const sysPluginsCatalog = declareSys({
   path: 'plugins/catalog',
   inNamespaces: true,
   synopsis: 'Lists all plugins.',
   description: `Lists built-in and external plugins by type, and each with its version. In the root namespace an
 external plugin also has its state on the active node.`,
-  fields: {},
   operations: {
     read: { summary: 'List all plugins.', access: 'token' },
     list: { summary: 'List all plugins.', access: 'token' },
   },
 });
 
-export const sysPluginsCatalogOfType = declare({
-  backend: 'sys',
+export const sysPluginsCatalogOfType = declareSys({
   path: 'plugins/catalog/{type}',
   inNamespaces: true,
   synopsis: 'Lists the plugins of one type.',
@@ -70,8 +67,7 @@ plugin under the type that it reports.`,
   },
 });
 
-export const sysPluginsCatalogEntry = declare({
-  backend: 'sys',
+export const sysPluginsCatalogEntry = declareSys({
   path: 'plugins/catalog/{type}/{name...}',
   inNamespaces: true,
   synopsis: 'Registers, shows or deregisters a plugin.',
@@ -85,17 +81,14 @@ a deregistered plugin keep their data, and are unavailable until it is registere
   },
 });
 
-export const sysPluginsPins = declare({
-  backend: 'sys',
+export const sysPluginsPins = declareSys({
   path: 'plugins/pins',
   synopsis: 'Lists the pinned plugin versions.',
   description: 'Lists each pin with the type, name and version of its plugin.',
-  fields: {},
   operations: { read: { summary: 'List the pins.', access: 'token' } },
 });
 
-export const sysPluginsPin = declare({
-  backend: 'sys',
+export const sysPluginsPin = declareSys({
   path: 'plugins/pins/{type}/{name...}',
   synopsis: 'Pins the version of an external plugin.',
   description: 'All its mounts and database connections run that version, without a reload.',
@@ -111,8 +104,7 @@ export const sysPluginsPin = declare({
   },
 });
 
-export const sysPluginsReload = declare({
-  backend: 'sys',
+export const sysPluginsReload = declareSys({
   path: 'plugins/reload/{type}/{name...}',
   synopsis: 'Reloads a plugin in all namespaces.',
   description: 'Restarts the processes of an external plugin. The type "unknown" matches every type.',
@@ -120,8 +112,7 @@ export const sysPluginsReload = declare({
   operations: { update: { summary: 'Reload a plugin.', access: 'token', onPerformanceSecondary: 'forward' } },
 });
 
-export const sysPluginsReloadBackend = declare({
-  backend: 'sys',
+export const sysPluginsReloadBackend = declareSys({
   path: 'plugins/reload/backend',
   inNamespaces: true,
   synopsis: 'Reloads mounts.',
@@ -135,8 +126,7 @@ is restarted. It has no effect on built-in backends, whose settings apply immedi
   operations: { update: { summary: 'Reload mounts.', access: 'token', onPerformanceSecondary: 'forward' } },
 });
 
-export const sysPluginsReloadStatus = declare({
-  backend: 'sys',
+export const sysPluginsReloadStatus = declareSys({
   path: 'plugins/reload/backend/status',
   inNamespaces: true,
   synopsis: 'Shows the result of a global reload.',

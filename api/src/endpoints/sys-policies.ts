@@ -1,6 +1,6 @@
 /** ACL policies, under their present and their old path, and password policies. */
 
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { POLICY_SEMANTICS } from '../policy-semantics.ts';
 import { FORWARDED_WRITE, SERVED_LOCALLY } from './placements.ts';
 
@@ -40,18 +40,15 @@ const SETTINGS = {
   semantics: SEMANTICS,
 } as const satisfies Record<string, Field>;
 
-export const sysPoliciesAcl = declare({
-  backend: 'sys',
+export const sysPoliciesAcl = declareSys({
   path: 'policies/acl',
   inNamespaces: true,
   synopsis: 'Lists the ACL policies.',
   description: 'Lists every ACL policy that can be given to a token, "root" included.',
-  fields: {},
   operations: { list: { summary: 'List the ACL policies.', access: 'token', onStandbyNode: 'serve' } },
 });
 
-export const sysPoliciesAclName = declare({
-  backend: 'sys',
+export const sysPoliciesAclName = declareSys({
   path: 'policies/acl/{name...}',
   inNamespaces: true,
   synopsis: 'Reads, writes and deletes an ACL policy.',
@@ -89,8 +86,7 @@ export type PolicyCheck = {
   readonly suggested_path: string | null;
 };
 
-export const sysPoliciesCheck = declare({
-  backend: 'sys',
+export const sysPoliciesCheck = declareSys({
   path: 'policies/check',
   inNamespaces: true,
   synopsis: 'Shows what the text of an ACL policy allows on a path.',
@@ -107,21 +103,18 @@ and whether it is "constrained" by parameters or wrapping TTLs. Rules with ident
   },
 });
 
-export const sysPolicy = declare({
-  backend: 'sys',
+export const sysPolicy = declareSys({
   path: 'policy',
   inNamespaces: true,
   synopsis: 'Lists the ACL policies (old path).',
   description: 'Does what sys/policies/acl does, for older clients.',
-  fields: {},
   operations: {
     read: { summary: 'List the ACL policies.', access: 'token', onStandbyNode: 'serve' },
     list: { summary: 'List the ACL policies.', access: 'token', onStandbyNode: 'serve' },
   },
 });
 
-export const sysPolicyName = declare({
-  backend: 'sys',
+export const sysPolicyName = declareSys({
   path: 'policy/{name...}',
   inNamespaces: true,
   synopsis: 'Reads, writes and deletes an ACL policy (old path).',
@@ -139,13 +132,11 @@ export const sysPolicyName = declare({
   },
 });
 
-export const sysPoliciesPassword = declare({
-  backend: 'sys',
+export const sysPoliciesPassword = declareSys({
   path: 'policies/password',
   inNamespaces: true,
   synopsis: 'Lists the password policies.',
   description: 'Lists every password policy.',
-  fields: {},
   operations: { list: { summary: 'List the password policies.', access: 'token', onStandbyNode: 'serve' } },
 });
 
@@ -155,8 +146,7 @@ const PASSWORD_NAME = {
   description: 'Name of the password policy.',
 } as const satisfies Field;
 
-export const sysPoliciesPasswordName = declare({
-  backend: 'sys',
+export const sysPoliciesPasswordName = declareSys({
   path: 'policies/password/{name}',
   inNamespaces: true,
   synopsis: 'Reads, writes and deletes a password policy.',
@@ -184,8 +174,7 @@ Passwords use the characters of all rules; each rule can require a minimum numbe
   },
 });
 
-export const sysPoliciesPasswordGenerate = declare({
-  backend: 'sys',
+export const sysPoliciesPasswordGenerate = declareSys({
   path: 'policies/password/{name}/generate',
   inNamespaces: true,
   synopsis: 'Generates a password.',

@@ -1,5 +1,5 @@
 /** sys/quotas: rate limit quotas and lease count quotas. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { FORWARDED_WRITE } from './placements.ts';
 
 const NAME = {
@@ -27,8 +27,7 @@ const SCOPE = {
   },
 } as const satisfies Record<string, Field>;
 
-export const sysQuotasConfig = declare({
-  backend: 'sys',
+export const sysQuotasConfig = declareSys({
   path: 'quotas/config',
   synopsis: 'Settings for all rate limits.',
   description: `Shows or sets the paths that are exempt from rate limits, and how refused requests are reported. An
@@ -59,18 +58,15 @@ omitted field takes its default: no path is exempt then.`,
   },
 });
 
-export const sysQuotasRateLimits = declare({
-  backend: 'sys',
+export const sysQuotasRateLimits = declareSys({
   path: 'quotas/rate-limit',
   inNamespaces: true,
   synopsis: 'Lists the rate limits.',
   description: 'Lists the rate limits that were created in this namespace.',
-  fields: {},
   operations: { list: { summary: 'List the rate limits.', access: 'token' } },
 });
 
-export const sysQuotasRateLimit = declare({
-  backend: 'sys',
+export const sysQuotasRateLimit = declareSys({
   path: 'quotas/rate-limit/{name}',
   inNamespaces: true,
   synopsis: 'Shows, sets and deletes a rate limit.',
@@ -105,18 +101,15 @@ limits of one namespace only the most specific applies. Each server counts separ
   },
 });
 
-export const sysQuotasLeaseCounts = declare({
-  backend: 'sys',
+export const sysQuotasLeaseCounts = declareSys({
   path: 'quotas/lease-count',
   inNamespaces: true,
   synopsis: 'Lists the lease count quotas.',
   description: 'Lists the lease count quotas that were created in this namespace.',
-  fields: {},
   operations: { list: { summary: 'List the lease count quotas.', access: 'token' } },
 });
 
-export const sysQuotasLeaseCount = declare({
-  backend: 'sys',
+export const sysQuotasLeaseCount = declareSys({
   path: 'quotas/lease-count/{name}',
   inNamespaces: true,
   synopsis: 'Shows, sets and deletes a lease count quota.',

@@ -1,9 +1,8 @@
 /** sys/raw: the decrypted storage, for repairs. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
 
-export const sysRaw = declare({
-  backend: 'sys',
+export const sysRaw = declareSys({
   path: 'raw/{path...}',
   synopsis: 'Reads and writes raw storage entries.',
   description: `Reads, lists, writes and deletes entries of the storage after decryption. It is available only with

@@ -1,8 +1,7 @@
 /** sys/recovery/deleted: deleted mounts and namespaces, with the time of each deletion. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysRecoveryDeleted = declare({
-  backend: 'sys',
+export const sysRecoveryDeleted = declareSys({
   path: 'recovery/deleted',
   inNamespaces: true,
   synopsis: 'Lists recently disabled mounts and deleted namespaces.',

@@ -1,5 +1,5 @@
 /** sys/recovery: comparing a loaded snapshot with the live data, and recovering items from it. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 
 const SNAPSHOT_ID = {
@@ -12,8 +12,7 @@ const SNAPSHOT_ID = {
 /** These operations are never forwarded, because a snapshot is loaded on one cluster only. */
 const LOCAL = { access: 'token', onPerformanceSecondary: 'local' } as const;
 
-export const sysRecoveryChanges = declare({
-  backend: 'sys',
+export const sysRecoveryChanges = declareSys({
   path: 'recovery/changes',
   inNamespaces: true,
   synopsis: 'Lists what has changed since a loaded snapshot.',
@@ -28,8 +27,7 @@ export const sysRecoveryChanges = declare({
   operations: { read: { summary: 'List the changes since a snapshot.', ...LOCAL } },
 });
 
-export const sysRecoveryRecover = declare({
-  backend: 'sys',
+export const sysRecoveryRecover = declareSys({
   path: 'recovery/recover',
   inNamespaces: true,
   synopsis: 'Recovers an item, a folder, a mount or a namespace from a loaded snapshot.',
@@ -52,8 +50,7 @@ path below sys/. Anything but one item needs a dry run first. While the state is
   operations: { update: { summary: 'Start a recovery or its dry run.', ...LOCAL } },
 });
 
-export const sysRecoveryStatus = declare({
-  backend: 'sys',
+export const sysRecoveryStatus = declareSys({
   path: 'recovery/status/{id}',
   inNamespaces: true,
   synopsis: 'Shows or cancels a recovery.',

@@ -3,7 +3,7 @@
  * with a token and with responses in the usual envelope. Recovery keys have the same pair: sys/rekey-recovery-key/* and
  * sys/rotate/recovery/*.
  */
-import { declare, type Field, type NodeState } from '../endpoint.ts';
+import { declareSys, type Field, type NodeState } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { CONTROL } from './sys-states.ts';
 
@@ -65,8 +65,7 @@ With an auto seal it is refused: rekey the recovery keys instead.`,
   },
 } as const;
 
-export const sysRekeyInit = declare({
-  backend: 'sys',
+export const sysRekeyInit = declareSys({
   path: 'rekey/init',
   ...REKEY_INIT,
   operations: {
@@ -76,8 +75,7 @@ export const sysRekeyInit = declare({
   },
 });
 
-export const sysRotateRootInit = declare({
-  backend: 'sys',
+export const sysRotateRootInit = declareSys({
   path: 'rotate/root/init',
   ...REKEY_INIT,
   operations: {
@@ -94,8 +92,7 @@ the progress is reset to 0, and the valid ones stay accepted.`,
   fields: SHARE_FIELDS,
 } as const;
 
-export const sysRekeyUpdate = declare({
-  backend: 'sys',
+export const sysRekeyUpdate = declareSys({
   path: 'rekey/update',
   ...REKEY_UPDATE,
   operations: {
@@ -103,8 +100,7 @@ export const sysRekeyUpdate = declare({
   },
 });
 
-export const sysRotateRootUpdate = declare({
-  backend: 'sys',
+export const sysRotateRootUpdate = declareSys({
   path: 'rotate/root/update',
   ...REKEY_UPDATE,
   operations: {
@@ -119,8 +115,7 @@ are in use. Until then the current ones stay valid.`,
   fields: SHARE_FIELDS,
 } as const;
 
-export const sysRekeyVerify = declare({
-  backend: 'sys',
+export const sysRekeyVerify = declareSys({
   path: 'rekey/verify',
   ...REKEY_VERIFY,
   operations: {
@@ -130,8 +125,7 @@ export const sysRekeyVerify = declare({
   },
 });
 
-export const sysRotateRootVerify = declare({
-  backend: 'sys',
+export const sysRotateRootVerify = declareSys({
   path: 'rotate/root/verify',
   ...REKEY_VERIFY,
   operations: {
@@ -148,8 +142,7 @@ by the fingerprint of the key.`,
   fields: {},
 } as const;
 
-export const sysRekeyBackup = declare({
-  backend: 'sys',
+export const sysRekeyBackup = declareSys({
   path: 'rekey/backup',
   ...REKEY_BACKUP,
   operations: {
@@ -158,8 +151,7 @@ export const sysRekeyBackup = declare({
   },
 });
 
-export const sysRotateRootBackup = declare({
-  backend: 'sys',
+export const sysRotateRootBackup = declareSys({
   path: 'rotate/root/backup',
   ...REKEY_BACKUP,
   operations: {
@@ -188,8 +180,7 @@ response warns, as it does while the key service is down. DR secondaries of this
   },
 } as const;
 
-export const sysRekeyRecoveryKeyInit = declare({
-  backend: 'sys',
+export const sysRekeyRecoveryKeyInit = declareSys({
   path: 'rekey-recovery-key/init',
   ...RECOVERY_INIT,
   operations: {
@@ -199,8 +190,7 @@ export const sysRekeyRecoveryKeyInit = declare({
   },
 });
 
-export const sysRotateRecoveryInit = declare({
-  backend: 'sys',
+export const sysRotateRecoveryInit = declareSys({
   path: 'rotate/recovery/init',
   ...RECOVERY_INIT,
   operations: {
@@ -210,8 +200,7 @@ export const sysRotateRecoveryInit = declare({
   },
 });
 
-export const sysRekeyRecoveryKeyUpdate = declare({
-  backend: 'sys',
+export const sysRekeyRecoveryKeyUpdate = declareSys({
   path: 'rekey-recovery-key/update',
   ...REKEY_UPDATE,
   operations: {
@@ -219,8 +208,7 @@ export const sysRekeyRecoveryKeyUpdate = declare({
   },
 });
 
-export const sysRotateRecoveryUpdate = declare({
-  backend: 'sys',
+export const sysRotateRecoveryUpdate = declareSys({
   path: 'rotate/recovery/update',
   ...REKEY_UPDATE,
   operations: {
@@ -228,8 +216,7 @@ export const sysRotateRecoveryUpdate = declare({
   },
 });
 
-export const sysRekeyRecoveryKeyVerify = declare({
-  backend: 'sys',
+export const sysRekeyRecoveryKeyVerify = declareSys({
   path: 'rekey-recovery-key/verify',
   ...REKEY_VERIFY,
   operations: {
@@ -239,8 +226,7 @@ export const sysRekeyRecoveryKeyVerify = declare({
   },
 });
 
-export const sysRotateRecoveryVerify = declare({
-  backend: 'sys',
+export const sysRotateRecoveryVerify = declareSys({
   path: 'rotate/recovery/verify',
   ...REKEY_VERIFY,
   operations: {
@@ -250,8 +236,7 @@ export const sysRotateRecoveryVerify = declare({
   },
 });
 
-export const sysRekeyRecoveryKeyBackup = declare({
-  backend: 'sys',
+export const sysRekeyRecoveryKeyBackup = declareSys({
   path: 'rekey/recovery-key-backup',
   ...REKEY_BACKUP,
   operations: {
@@ -260,8 +245,7 @@ export const sysRekeyRecoveryKeyBackup = declare({
   },
 });
 
-export const sysRotateRecoveryBackup = declare({
-  backend: 'sys',
+export const sysRotateRecoveryBackup = declareSys({
   path: 'rotate/recovery/backup',
   ...REKEY_BACKUP,
   operations: {

@@ -1,8 +1,7 @@
 /** Moving a mount to another path. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysRemount = declare({
-  backend: 'sys',
+export const sysRemount = declareSys({
   path: 'remount',
   inNamespaces: true,
   synopsis: 'Moves a mount to another path.',
@@ -15,8 +14,7 @@ name the old path are not changed.`,
   operations: { update: { summary: 'Move a mount.', access: 'sudo', onPerformanceSecondary: 'forward' } },
 });
 
-export const sysRemountStatus = declare({
-  backend: 'sys',
+export const sysRemountStatus = declareSys({
   path: 'remount/status/{migration_id}',
   inNamespaces: true,
   synopsis: 'Status of a mount move.',

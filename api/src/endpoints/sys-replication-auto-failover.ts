@@ -1,10 +1,9 @@
 /** sys/replication/dr/auto-failover. `../auto-failover.ts` has the type of the responses. */
 import { AUTO_FAILOVER_MODES } from '../auto-failover.ts';
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { SUDO_CONTROL, UNSEALED } from './sys-states.ts';
 
-export const sysReplicationDrAutoFailover = declare({
-  backend: 'sys',
+export const sysReplicationDrAutoFailover = declareSys({
   path: 'replication/dr/auto-failover',
   synopsis: 'Configures automatic failover with a witness.',
   description: `Write on the primary. Both clusters need the same "witness" block in their configuration. A write changes only the
@@ -65,21 +64,17 @@ it is false. On a DR secondary and on a fenced primary a read needs no token.`,
   },
 });
 
-export const sysReplicationDrAutoFailoverPause = declare({
-  backend: 'sys',
+export const sysReplicationDrAutoFailoverPause = declareSys({
   path: 'replication/dr/auto-failover/pause',
   synopsis: 'Pauses automatic failover.',
   description: 'Responds once the secondary can no longer promote itself. The settings are kept.',
-  fields: {},
   operations: { update: { summary: 'Pause automatic failover.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrAutoFailoverResume = declare({
-  backend: 'sys',
+export const sysReplicationDrAutoFailoverResume = declareSys({
   path: 'replication/dr/auto-failover/resume',
   synopsis: 'Resumes automatic failover.',
   description:
     'Ends a pause, and the cooldown after an automatic failover. It is armed once the secondary is ready.',
-  fields: {},
   operations: { update: { summary: 'Resume automatic failover.', ...SUDO_CONTROL } },
 });

@@ -1,5 +1,5 @@
 /** sys/replication/dr/*: readiness, the four workflows and their reports. `../failover.ts` has the types of the responses. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CLUSTER_ADDR, CONNECT, WITHOUT_WITNESS } from './sys-replication.ts';
@@ -50,25 +50,22 @@ const JOIN = {
 
 const REPEATABLE = 'Returns a report. Repeat the request to resume a waiting or interrupted run.';
 
-export const sysReplicationDrReadiness = declare({
-  backend: 'sys',
+export const sysReplicationDrReadiness = declareSys({
   path: 'replication/dr/readiness',
   synopsis: 'Reports whether this cluster is ready for a failover.',
   description: `Returns "can_take_over" (null on a primary), a "summary", the recovery point "complete_until", the lag
 "records_behind" (null while the primary is unreachable), and "checks". Each check has a "name", a "state" ("go" for pass, "warn",
 "stop" for fail), a "reason" and a "remedy". The top-level "state" is the worst of them. Host checks run every minute. Connection and data checks are always current.`,
-  fields: {},
   operations: { read: { summary: 'Show failover readiness.', ...ALSO_SEALED } },
 });
 
-export const sysReplicationDrVerdict = declare({
+export const sysReplicationDrVerdict = declareSys({
   ...sysReplicationDrReadiness,
   path: 'replication/dr/verdict',
   description: 'Alias of sys/replication/dr/readiness.',
 });
 
-export const sysReplicationDrServingCluster = declare({
-  backend: 'sys',
+export const sysReplicationDrServingCluster = declareSys({
   path: 'replication/dr/serving/{cluster_id}',
   synopsis: 'Reports whether this cluster is serving clients.',
   description: `The Web UI calls this on the peers when its own cluster is down. The response has only state, epoch and
@@ -79,8 +76,7 @@ set_id, the ID of the replication set. Any origin that knows the cluster ID may 
   operations: { read: { summary: 'Show the state of this cluster.', ...ALSO_SEALED } },
 });
 
-export const sysReplicationDrFailover = declare({
-  backend: 'sys',
+export const sysReplicationDrFailover = declareSys({
   path: 'replication/dr/failover',
   synopsis: 'Fails over to this DR secondary after the loss of its primary.',
   description: `Requires force while the primary is connected or a readiness check fails. ${REPEATABLE}`,
@@ -93,8 +89,7 @@ export const sysReplicationDrFailover = declare({
   operations: { read: PLAN, update: { summary: 'Fail over to this cluster.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSwitchover = declare({
-  backend: 'sys',
+export const sysReplicationDrSwitchover = declareSys({
   path: 'replication/dr/switchover',
   synopsis: 'Swaps the roles of this DR secondary and its running primary.',
   description: `The primary stops writes, sends its last WAL entries and follows this cluster. ${REPEATABLE}`,
@@ -102,8 +97,7 @@ export const sysReplicationDrSwitchover = declare({
   operations: { read: PLAN, update: { summary: 'Switch over to this cluster.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrFailback = declare({
-  backend: 'sys',
+export const sysReplicationDrFailback = declareSys({
   path: 'replication/dr/failback',
   synopsis: 'Returns the primary role to this former primary.',
   description: `Rejoins the current primary, catches up, then runs a switchover. ${REPEATABLE}`,
@@ -111,8 +105,7 @@ export const sysReplicationDrFailback = declare({
   operations: { read: PLAN, update: { summary: 'Fail back to this cluster.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrFollow = declare({
-  backend: 'sys',
+export const sysReplicationDrFollow = declareSys({
   path: 'replication/dr/follow',
   synopsis: 'Rejoins this cluster as a DR secondary of the current primary.',
   description: `Run this on a fenced or demoted primary, and on its other DR secondaries. Unreplicated writes are kept as a
@@ -121,18 +114,15 @@ stranded set. A fenced primary also accepts its own tokens. ${REPEATABLE}`,
   operations: { read: PLAN, update: { summary: 'Rejoin as a DR secondary.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrReports = declare({
-  backend: 'sys',
+export const sysReplicationDrReports = declareSys({
   path: 'replication/dr/reports',
   synopsis: 'Lists the reports of role changes, restores, rebuilds and drills.',
   description: `Returns every report of the replication set in "all", newest first, each with its "report_id". "reports" has the last 64 role
 changes of this cluster in full. The report of a running operation shows its progress.`,
-  fields: {},
   operations: { read: { summary: 'List the reports.', ...STATUS } },
 });
 
-export const sysReplicationDrReport = declare({
-  backend: 'sys',
+export const sysReplicationDrReport = declareSys({
   path: 'replication/dr/reports/{id}',
   synopsis: 'Shows one report.',
   description: `Returns the "state" ("running", "waiting", "interrupted", "abandoned" or "done"), a "summary", any "error", the times

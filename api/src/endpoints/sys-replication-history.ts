@@ -2,7 +2,7 @@
  * A cluster's replication events, lag history and topology. Unauthenticated like the status, because nobody can log in on a DR
  * secondary.
  */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { UNSEALED } from './sys-states.ts';
 
 const UNAUTHENTICATED = {
@@ -12,8 +12,7 @@ const UNAUTHENTICATED = {
   states: UNSEALED,
 } as const;
 
-export const sysReplicationDrEvents = declare({
-  backend: 'sys',
+export const sysReplicationDrEvents = declareSys({
   path: 'replication/dr/events',
   synopsis: 'Lists replication events.',
   description: `Lists events, oldest first: role changes, peers that disconnected or reconnected,
@@ -24,8 +23,7 @@ failovers, backups and drills. Each cluster keeps its own last 500 events.`,
   operations: { read: { summary: 'List the events.', ...UNAUTHENTICATED } },
 });
 
-export const sysReplicationDrLag = declare({
-  backend: 'sys',
+export const sysReplicationDrLag = declareSys({
   path: 'replication/dr/lag',
   synopsis: 'Shows the history of replication lag.',
   description: `Shows the highest lag in each interval, in seconds and in WAL entries. A primary reports each secondary; a
@@ -36,8 +34,7 @@ secondary reports itself. An interval has no data point if this cluster was down
   operations: { read: { summary: 'Read the lag over time.', ...UNAUTHENTICATED } },
 });
 
-export const sysReplicationDrTopology = declare({
-  backend: 'sys',
+export const sysReplicationDrTopology = declareSys({
   path: 'replication/dr/topology',
   synopsis: 'Shows the clusters, nodes and links of the replication set.',
   description: `Queries the role of every known cluster. For each link to this cluster, adds the lag and the time when the

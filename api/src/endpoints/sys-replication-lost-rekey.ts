@@ -1,20 +1,17 @@
 /** sys/replication/dr/lost-rekey: a rekey that a failover has lost. `../lost-rekey.ts` has the type of the responses. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { STATUS } from './sys-replication-status.ts';
 import { SUDO_CONTROL } from './sys-states.ts';
 
-export const sysReplicationDrLostRekey = declare({
-  backend: 'sys',
+export const sysReplicationDrLostRekey = declareSys({
   path: 'replication/dr/lost-rekey',
   synopsis: 'Shows the rekey at which this cluster stopped rejoining.',
   description: `A cluster with a rekey that its new primary lacks does not follow that primary, because it would return to
 the retired key shares. Carry the rekey over, or confirm the primary's shares. Then repeat the command that stopped.`,
-  fields: {},
   operations: { read: { summary: 'Show the lost rekey.', ...STATUS } },
 });
 
-export const sysReplicationDrLostRekeyCarryOver = declare({
-  backend: 'sys',
+export const sysReplicationDrLostRekeyCarryOver = declareSys({
   path: 'replication/dr/lost-rekey/carry-over',
   synopsis: 'Makes the key shares of this cluster those of its new primary.',
   description:
@@ -31,8 +28,7 @@ export const sysReplicationDrLostRekeyCarryOver = declare({
   operations: { update: { summary: 'Carry the rekey over.', ...STATUS } },
 });
 
-export const sysReplicationDrLostRekeyConfirm = declare({
-  backend: 'sys',
+export const sysReplicationDrLostRekeyConfirm = declareSys({
   path: 'replication/dr/lost-rekey/confirm',
   synopsis: 'Accepts one key share of the new primary.',
   description:
@@ -49,8 +45,7 @@ export const sysReplicationDrLostRekeyConfirm = declare({
   operations: { update: { summary: 'Submit a key share of the primary.', ...STATUS } },
 });
 
-export const sysReplicationDrPrimaryCarriedRekey = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimaryCarriedRekey = declareSys({
   path: 'replication/dr/primary/carried-rekey',
   synopsis: 'Accepts the rekey that a returning cluster carries over.',
   description: `That cluster sends this request over the cluster port, for lost-rekey/carry-over. Only a cluster of the same

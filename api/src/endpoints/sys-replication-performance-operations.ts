@@ -1,5 +1,5 @@
 /** Monitoring and recovery of performance replication. Most endpoints have the fields and responses of DR's. */
-import { declare, type Endpoint } from '../endpoint.ts';
+import { declareSys, type Endpoint } from '../endpoint.ts';
 import {
   CONNECT,
   sysReplicationDrStranded,
@@ -28,38 +28,35 @@ export const sysReplicationPerformanceStrandedRecords = forPerformance(sysReplic
 export const sysReplicationPerformancePutBack = forPerformance(sysReplicationDrPutBack);
 export const sysReplicationPerformancePutBackSet = forPerformance(sysReplicationDrPutBackSet);
 
-export const sysReplicationPerformanceEvents = declare({
+export const sysReplicationPerformanceEvents = declareSys({
   ...forPerformance(sysReplicationDrEvents),
   synopsis: 'Lists performance replication events.',
   description: `Lists events, oldest first: role changes, peers that disconnected or reconnected, resynchronizations and stranded
 writes. Each cluster keeps its own last 500 events.`,
 });
 
-export const sysReplicationPerformanceLag = declare({
+export const sysReplicationPerformanceLag = declareSys({
   ...forPerformance(sysReplicationDrLag),
   synopsis: 'Shows the history of performance replication lag.',
   description: `Shows the highest lag in each interval, in seconds. A primary reports each secondary; a secondary reports itself.
 An interval has no data point if this cluster was down or sealed, or had no link to measure.`,
 });
 
-export const sysReplicationPerformanceReadiness = declare({
-  backend: 'sys',
+export const sysReplicationPerformanceReadiness = declareSys({
   path: 'replication/performance/readiness',
   synopsis: 'Reports the readiness of this performance secondary or primary.',
   description: `Returns a summary and the readiness checks. Each check has a state ("go" for pass, "warn", "stop" for fail), a
 reason and a remedy. A secondary also reports whether it can be promoted without force, and what that may lose.`,
-  fields: {},
   operations: { read: { summary: 'Show the readiness of performance replication.', ...STATUS } },
 });
 
-export const sysReplicationPerformanceVerdict = declare({
+export const sysReplicationPerformanceVerdict = declareSys({
   ...sysReplicationPerformanceReadiness,
   path: 'replication/performance/verdict',
   description: 'Alias of sys/replication/performance/readiness.',
 });
 
-export const sysReplicationPerformanceDoctor = declare({
-  backend: 'sys',
+export const sysReplicationPerformanceDoctor = declareSys({
   path: 'replication/performance/doctor',
   synopsis: 'Diagnoses the connection from this server to a performance primary.',
   description: `Accepts the fields of secondary/enable, uses up no token and changes nothing. It checks address, DNS, route, TLS,
@@ -72,8 +69,7 @@ certificate, ALPN, proxies, clock and version. Without fields a performance seco
   operations: { update: { summary: 'Diagnose the connection to a performance primary.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationPerformanceRetained = declare({
-  backend: 'sys',
+export const sysReplicationPerformanceRetained = declareSys({
   path: 'replication/performance/retained',
   synopsis: 'Lists local data whose namespace, mount, entity or role is absent.',
   description: `A promotion or a restore may lose a shared object below which this cluster has local data. That data is out of
@@ -82,8 +78,7 @@ reach, and serves again when the object is put back or restored. A response has 
   operations: { read: { summary: 'List the retained data of this cluster.', access: 'sudo' } },
 });
 
-export const sysReplicationPerformanceRetainedItem = declare({
-  backend: 'sys',
+export const sysReplicationPerformanceRetainedItem = declareSys({
   path: 'replication/performance/retained/{id}',
   synopsis: 'Discards retained local data.',
   description: `Revokes its leases and tokens and deletes it, in the background. This cannot be undone.`,
@@ -93,12 +88,10 @@ export const sysReplicationPerformanceRetainedItem = declare({
   },
 });
 
-export const sysReplicationTopology = declare({
-  backend: 'sys',
+export const sysReplicationTopology = declareSys({
   path: 'replication/topology',
   synopsis: 'Shows the clusters and their performance and DR links.',
   description: `Every cluster of the performance replication set, each with its DR secondaries. The clusters exchange this over
 their links. The state of a link is null where this cluster has no current report of it.`,
-  fields: {},
   operations: { read: { summary: 'Read the topology.', ...STATUS } },
 });

@@ -1,5 +1,5 @@
 /** sys/replication/performance/*: roles and enrolment. Most commands also have an older path without `performance/`. */
-import { declare, type Endpoint } from '../endpoint.ts';
+import { declareSys, type Endpoint } from '../endpoint.ts';
 import {
   CLUSTER_ADDR,
   CONNECT,
@@ -19,13 +19,11 @@ function withOldName<const E extends EndpointWithoutPath>(path: string, command:
 
 const ACTIVATION_TOKEN = { type: 'string', pasted: true, sensitive: true } as const;
 
-export const sysReplicationPerformanceStatus = declare({
-  backend: 'sys',
+export const sysReplicationPerformanceStatus = declareSys({
   path: 'replication/performance/status',
   synopsis: 'Shows the state of performance replication.',
   description: `Vault's fields keep their names and types. Additional fields show the epoch, the lag in seconds, and why a
 link does not work. An unknown value is null.`,
-  fields: {},
   operations: { read: { summary: 'Show the state of performance replication.', ...STATUS } },
 });
 
@@ -61,7 +59,7 @@ secondary_public_key in data.token. A paths filter with the same id applies from
   operations: { update: { summary: 'Generate an activation token.', access: 'sudo' } },
 });
 
-export const sysReplicationPerformancePrimaryRejoinToken = declare({
+export const sysReplicationPerformancePrimaryRejoinToken = declareSys({
   ...sysReplicationDrPrimaryRejoinToken,
   path: 'replication/performance/primary/rejoin-token',
 });

@@ -1,21 +1,18 @@
 /** sys/replication/dr/*: safety options that limit the loss in a failover, recovery of lost writes afterwards, and the doctor. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CONNECT } from './sys-replication.ts';
 import { CONTROL, SUDO_CONTROL } from './sys-states.ts';
 
-export const sysReplicationDrSafety = declare({
-  backend: 'sys',
+export const sysReplicationDrSafety = declareSys({
   path: 'replication/dr/safety',
   synopsis: 'Shows the write lease and synchronous mode.',
   description: `The state of both options, and the mounts whose writes wait for secondaries. An option that is off is null.`,
-  fields: {},
   operations: { read: { summary: 'Show the write lease and synchronous mode.', ...CONTROL } },
 });
 
-export const sysReplicationDrSafetySuspend = declare({
-  backend: 'sys',
+export const sysReplicationDrSafetySuspend = declareSys({
   path: 'replication/dr/safety/suspend',
   synopsis: 'Lets this primary write without its secondaries.',
   description: `${OVERRIDES.suspend} Response headers,
@@ -29,38 +26,31 @@ status and metrics show it meanwhile. Make sure first that no secondary was prom
   operations: { update: { summary: 'Suspend the write lease and synchronous mode.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrReplaceOriginal = declare({
-  backend: 'sys',
+export const sysReplicationDrReplaceOriginal = declareSys({
   path: 'replication/dr/replace-original',
   synopsis: 'Lets a restored or imported copy replace its original.',
   description: `${OVERRIDES.replaceOriginal} It is refused while the original or its successor answers.
 On a cluster that is not a copy it changes nothing.`,
-  fields: {},
   operations: { update: { summary: 'Replace the original.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrSafetyResume = declare({
-  backend: 'sys',
+export const sysReplicationDrSafetyResume = declareSys({
   path: 'replication/dr/safety/resume',
   synopsis: 'Ends a suspension of the write lease and synchronous mode.',
   description: `Writes depend on the secondaries again at once, whether those are back or not.`,
-  fields: {},
   operations: { update: { summary: 'End the suspension.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrPutBack = declare({
-  backend: 'sys',
+export const sysReplicationDrPutBack = declareSys({
   path: 'replication/dr/put-back',
   synopsis: 'Lists the stranded sets whose writes can be put back here.',
   description: `The sets of this cluster and of its connected secondaries. A former primary shows its set once it follows this cluster.
 Returns "sets", each with its "id", and "awaits_former_primary". A set cannot be dropped while it has "sole_keys" or
 "unapplied_revocations". Both are null until this cluster has been able to read the set.`,
-  fields: {},
   operations: { read: { summary: 'List the stranded sets.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrPutBackSet = declare({
-  backend: 'sys',
+export const sysReplicationDrPutBackSet = declareSys({
   path: 'replication/dr/put-back/{id}',
   synopsis: 'Compares the writes of a stranded set with this cluster, or puts chosen ones back.',
   description: `A read returns "writes", and a put-back "results" and the count "put_back". What only takes access away
@@ -96,21 +86,18 @@ conflict with "waits", which no "cas" overrides. A token that may read and updat
   },
 });
 
-export const sysReplicationDrGrace = declare({
-  backend: 'sys',
+export const sysReplicationDrGrace = declareSys({
   path: 'replication/dr/grace',
   synopsis: 'Shows or ends the lease grace period after an unplanned failover.',
   description: `A lease that looks expired may have been renewed in the loss window. During the grace period its secret stays, and its
 holder can renew it. No secret outlives its lease by more than the outage. Tokens get a grace period only with token_grace.`,
-  fields: {},
   operations: {
     read: { summary: 'List the leases in the grace period.', ...SUDO_CONTROL },
     delete: { summary: 'End the grace period now.', status: 204, access: 'sudo' },
   },
 });
 
-export const sysReplicationDrDoctor = declare({
-  backend: 'sys',
+export const sysReplicationDrDoctor = declareSys({
   path: 'replication/dr/doctor',
   synopsis: 'Diagnoses the connection from this server to a primary.',
   description: `Accepts the fields of secondary/enable, uses up no token and changes nothing. It checks address, DNS, route, TLS,
@@ -141,8 +128,7 @@ witness is checked too, on any cluster.`,
   },
 });
 
-export const sysReplicationDrDoctorNode = declare({
-  backend: 'sys',
+export const sysReplicationDrDoctorNode = declareSys({
   path: 'replication/dr/doctor/node',
   synopsis: 'Checks this node as a part of its deployment.',
   description: `Each node responds for itself, a standby node too. It checks its configuration, its certificates, its routes to the other nodes, the witness,

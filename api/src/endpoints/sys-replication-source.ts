@@ -1,5 +1,5 @@
 /** sys/replication/dr/source: the warm standby of a Vault or OpenBao cluster. `../warm-standby.ts` has the types of the responses. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { STATUS } from './sys-replication-status.ts';
 import { DR_OPERATION, SUDO_CONTROL } from './sys-states.ts';
@@ -30,8 +30,7 @@ const SETTINGS = {
   client_key_pem: { type: 'string', sensitive: true, description: 'Private key of that certificate in PEM.' },
 } as const satisfies Record<string, Field>;
 
-export const sysReplicationDrSourceEnable = declare({
-  backend: 'sys',
+export const sysReplicationDrSourceEnable = declareSys({
   path: 'replication/dr/source/enable',
   synopsis: 'Makes this cluster the warm standby of a Vault or OpenBao cluster.',
   description: `This cluster becomes a DR secondary that pulls and converts the source's Raft snapshots. All its data and its key
@@ -41,8 +40,7 @@ fence the source or fail back to it.`,
   operations: { update: { summary: 'Enable the warm standby.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrSource = declare({
-  backend: 'sys',
+export const sysReplicationDrSource = declareSys({
   path: 'replication/dr/source',
   synopsis: 'Shows or changes the settings of this warm standby.',
   description: `A read also names what blocks the conversion. A write changes the given fields, and pulls a snapshot at once. New
@@ -54,8 +52,7 @@ addresses or TLS settings need the credential again. Until the first conversion 
   },
 });
 
-export const sysReplicationDrSourceKey = declare({
-  backend: 'sys',
+export const sysReplicationDrSourceKey = declareSys({
   path: 'replication/dr/source/key',
   synopsis: 'Accepts one unseal key share of the source.',
   description: `A source with a Shamir seal needs a quorum once, and again after each rekey. Like sys/unseal, this needs no token.`,

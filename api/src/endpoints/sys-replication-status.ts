@@ -2,7 +2,7 @@
  * The replication status endpoints. They have their own file because every page of the Web UI polls them, and should not have to
  * load the commands.
  */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { UNSEALED } from './sys-states.ts';
 
 export const STATUS = {
@@ -16,33 +16,27 @@ const STATUS_HELP = `Vault's fields keep their names and types. Additional field
 primary is protected, how far a secondary is behind, what its promotion would stop and lose, what its host lacks for it,
 and which commands are allowed now. An unknown value is null.`;
 
-export const sysReplicationStatus = declare({
-  backend: 'sys',
+export const sysReplicationStatus = declareSys({
   path: 'replication/status',
   synopsis: 'Shows the state of DR and performance replication.',
   description: `Both modes in one response. ${STATUS_HELP}`,
-  fields: {},
   operations: { read: { summary: 'Show the state of replication.', ...STATUS } },
 });
 
-export const sysReplicationDrStatus = declare({
-  backend: 'sys',
+export const sysReplicationDrStatus = declareSys({
   path: 'replication/dr/status',
   synopsis: 'Shows the state of DR replication.',
   description: STATUS_HELP,
-  fields: {},
   operations: { read: { summary: 'Show the state of DR replication.', ...STATUS } },
 });
 
 export const ALSO_SEALED = { ...STATUS, states: ['sealed', ...UNSEALED] } as const;
 
-export const sysReplicationDrServing = declare({
-  backend: 'sys',
+export const sysReplicationDrServing = declareSys({
   path: 'replication/dr/serving',
   synopsis: 'Reports which cluster of the replication set is the active primary.',
   description: `Queries every known cluster, even while this server is sealed. Each DR secondary reports the time and address
 of its last contact with the primary. "serving" has the "cluster_name" and "api_address" of the primary, or is null.
 "clusters" has the "state" and "epoch" of each cluster.`,
-  fields: {},
   operations: { read: { summary: 'Find the active primary.', ...ALSO_SEALED } },
 });

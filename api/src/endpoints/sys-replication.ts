@@ -1,5 +1,5 @@
 /** sys/replication/*: disaster-recovery replication. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { CONTROL, DR_OPERATION, SUDO_CONTROL } from './sys-states.ts';
@@ -91,17 +91,14 @@ the cluster is in use. The report names what differs as pages and subpages, and 
 const RECOVER_HELP = `Closes all replication links, clears errors and reconnects. Use it after replication stopped
 because repeated synchronizations did not converge, or when a link hangs.`;
 
-export const sysReplicationRecover = declare({
-  backend: 'sys',
+export const sysReplicationRecover = declareSys({
   path: 'replication/recover',
   synopsis: 'Restarts replication.',
   description: RECOVER_HELP,
-  fields: {},
   operations: { update: { summary: 'Restart replication.', ...CONTROL } },
 });
 
-export const sysReplicationReindex = declare({
-  backend: 'sys',
+export const sysReplicationReindex = declareSys({
   path: 'replication/reindex',
   synopsis: 'Rebuilds the Merkle tree.',
   description: REINDEX_HELP,
@@ -109,8 +106,7 @@ export const sysReplicationReindex = declare({
   operations: { update: { summary: 'Rebuild the Merkle tree.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrReindex = declare({
-  backend: 'sys',
+export const sysReplicationDrReindex = declareSys({
   path: 'replication/dr/reindex',
   synopsis: 'Rebuilds the Merkle tree.',
   description: REINDEX_HELP,
@@ -118,20 +114,17 @@ export const sysReplicationDrReindex = declare({
   operations: { update: { summary: 'Rebuild the Merkle tree.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationMerkleCheck = declare({
-  backend: 'sys',
+export const sysReplicationMerkleCheck = declareSys({
   path: 'replication/merkle-check',
   synopsis: 'Checks the Merkle tree against the data.',
   description: CHECK_HELP,
-  fields: {},
   operations: {
     read: { summary: 'Check the Merkle tree.', ...CONTROL },
     update: { summary: 'Check the Merkle tree.', ...CONTROL },
   },
 });
 
-export const sysReplicationDrPrimaryEnable = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimaryEnable = declareSys({
   path: 'replication/dr/primary/enable',
   synopsis: 'Makes this cluster the primary of a new DR replication set.',
   description: `The replication set gets its own ID and CA. Nothing else changes for clients. Create a
@@ -140,8 +133,7 @@ token for each secondary afterwards.`,
   operations: { update: { summary: 'Enable DR replication as a primary.', ...CONTROL } },
 });
 
-export const sysReplicationDrPrimaryDemote = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimaryDemote = declareSys({
   path: 'replication/dr/primary/demote',
   synopsis: 'Makes this primary an idle secondary of its set.',
   description: `Writes stop, connected secondaries get the last WAL entries and are told that these are the last, then this
@@ -159,8 +151,7 @@ comes back. A fenced primary accepts a DR operation token as well as its own tok
   operations: { update: { summary: 'Demote this primary.', ...LEAVING } },
 });
 
-export const sysReplicationDrPrimaryDisable = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimaryDisable = declareSys({
   path: 'replication/dr/primary/disable',
   synopsis: 'Ends DR replication on this primary.',
   description: `The ID of the replication set, its CA and the list of secondaries are erased; the data stays and this cluster
@@ -171,8 +162,7 @@ accepts a DR operation token.`,
   operations: { update: { summary: 'Disable DR replication.', ...LEAVING } },
 });
 
-export const sysReplicationDrPrimarySecondaryToken = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimarySecondaryToken = declareSys({
   path: 'replication/dr/primary/secondary-token',
   synopsis: 'Generates the activation token of a secondary.',
   description: `The token lets one cluster become a secondary of this one, once, within its TTL. Treat it like a root
@@ -197,8 +187,7 @@ encrypted to that key instead, and the secondary needs no access to this API.`,
   operations: { update: { summary: 'Generate an activation token.', access: 'sudo' } },
 });
 
-export const sysReplicationDrPrimaryRejoinToken = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimaryRejoinToken = declareSys({
   path: 'replication/dr/primary/rejoin-token',
   synopsis:
     'Generates an activation token that only a present or former member of the replication set can use.',
@@ -208,8 +197,7 @@ cannot enroll a new cluster, and needs no access to this API. A policy that deni
   operations: { update: { summary: 'Generate a rejoin token.', access: 'sudo' } },
 });
 
-export const sysReplicationDrPrimaryRevokeSecondary = declare({
-  backend: 'sys',
+export const sysReplicationDrPrimaryRevokeSecondary = declareSys({
   path: 'replication/dr/primary/revoke-secondary',
   synopsis: 'Permanently revokes a secondary.',
   description: `Its link ends at once and neither its certificate nor its activation token are accepted again. Its data
@@ -219,13 +207,11 @@ rotated, which ends unused activation tokens. A warning says if that is not poss
   operations: { update: { summary: 'Revoke a secondary.', status: 204, ...CONTROL } },
 });
 
-export const sysReplicationDrStranded = declare({
-  backend: 'sys',
+export const sysReplicationDrStranded = declareSys({
   path: 'replication/dr/stranded',
   synopsis: 'Lists writes that were kept when this cluster rejoined its set.',
   description: `A former primary may hold writes that its successor never got. Before they are replaced they are kept
 as a stranded set, encrypted like all data. This lists each set with its time, its number of writes and its WAL range.`,
-  fields: {},
   operations: { read: { summary: 'List stranded sets.', ...SUDO_CONTROL } },
 });
 
@@ -248,8 +234,7 @@ const DROP = {
   },
 } as const satisfies Record<string, Field>;
 
-export const sysReplicationDrStrandedSet = declare({
-  backend: 'sys',
+export const sysReplicationDrStrandedSet = declareSys({
   path: 'replication/dr/stranded/{id}',
   synopsis: 'Shows the changes in a stranded set, or drops it.',
   description: STRANDED_SET_HELP,
@@ -270,8 +255,7 @@ const STRANDED_RECORDS = {
   limit: { type: 'int', in: 'query', default: 500, description: 'Approximate number of changes to return.' },
 } as const satisfies Record<string, Field>;
 
-export const sysReplicationDrStrandedRecords = declare({
-  backend: 'sys',
+export const sysReplicationDrStrandedRecords = declareSys({
   path: 'replication/dr/stranded/{id}/records',
   synopsis: 'Exports the writes in a stranded set, with their values.',
   description: STRANDED_RECORDS_HELP,
@@ -279,8 +263,7 @@ export const sysReplicationDrStrandedRecords = declare({
   operations: { read: { summary: 'Export the writes of a stranded set.', ...SUDO_CONTROL } },
 });
 
-export const sysReplicationDrSecondaryEnable = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryEnable = declareSys({
   path: 'replication/dr/secondary/enable',
   synopsis: 'Makes this cluster a DR secondary of another one.',
   description: `All data of this cluster is replaced by the primary's: tokens, policies, secrets and unseal keys. The
@@ -298,8 +281,7 @@ this cluster stays as it was. Afterwards it is unsealed with the primary's keys.
   operations: { update: { summary: 'Enable DR replication as a secondary.', ...CONTROL } },
 });
 
-export const sysReplicationDrSecondaryGeneratePublicKey = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryGeneratePublicKey = declareSys({
   path: 'replication/dr/secondary/generate-public-key',
   synopsis: 'Generates a key pair for an activation token that only this cluster can read.',
   description: `Give the public key to secondary-token on the primary. The private key stays here until a connection with
@@ -316,8 +298,7 @@ export const WITHOUT_WITNESS = {
   },
 } as const satisfies Record<string, Field>;
 
-export const sysReplicationDrSecondaryPromote = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryPromote = declareSys({
   path: 'replication/dr/secondary/promote',
   synopsis: 'Makes this DR secondary the primary of its set.',
   description: `It serves clients with everything the primary had: tokens, leases, secrets. A new epoch begins with a new
@@ -338,8 +319,7 @@ loses.`,
   operations: { update: { summary: 'Promote this secondary.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryDisable = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryDisable = declareSys({
   path: 'replication/dr/secondary/disable',
   synopsis: 'Ends DR replication on this secondary.',
   description: `This cluster becomes an ordinary one with the data, keys and tokens of the primary: a second cluster that
@@ -350,8 +330,7 @@ one of its own tokens. Refused on a former primary that another cluster has repl
   operations: { update: { summary: 'Disable DR replication.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryUpdatePrimary = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryUpdatePrimary = declareSys({
   path: 'replication/dr/secondary/update-primary',
   synopsis: 'Connects this secondary to another primary of its set, or to another address.',
   description: `No data is wiped: only what differs is transferred. Writes here that the primary does not have are kept as a
@@ -379,8 +358,7 @@ stranded set first. Give a token, or an empty one to leave the primary and stay 
   operations: { update: { summary: 'Update the primary of this secondary.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryRecover = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryRecover = declareSys({
   path: 'replication/dr/secondary/recover',
   synopsis: 'Restarts replication on this secondary.',
   description: RECOVER_HELP,
@@ -388,8 +366,7 @@ export const sysReplicationDrSecondaryRecover = declare({
   operations: { update: { summary: 'Restart replication.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryReindex = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryReindex = declareSys({
   path: 'replication/dr/secondary/reindex',
   synopsis: 'Rebuilds the Merkle tree of this secondary.',
   description: REINDEX_HELP,
@@ -397,8 +374,7 @@ export const sysReplicationDrSecondaryReindex = declare({
   operations: { update: { summary: 'Rebuild the Merkle tree.', ...DR_OPERATION, sudo: true } },
 });
 
-export const sysReplicationDrSecondaryMerkleCheck = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryMerkleCheck = declareSys({
   path: 'replication/dr/secondary/merkle-check',
   synopsis: 'Checks the Merkle tree of this secondary against its data.',
   description: CHECK_HELP,
@@ -406,8 +382,7 @@ export const sysReplicationDrSecondaryMerkleCheck = declare({
   operations: { update: { summary: 'Check the Merkle tree.', ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryOperationTokenDelete = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryOperationTokenDelete = declareSys({
   path: 'replication/dr/secondary/operation-token/delete',
   synopsis: 'Deletes the DR operation token of this secondary.',
   description: `The token does not expire; delete it when the operation is done. A promotion deletes it too.`,
@@ -415,8 +390,7 @@ export const sysReplicationDrSecondaryOperationTokenDelete = declare({
   operations: { update: { summary: 'Delete the DR operation token.', status: 204, ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryConfigReload = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryConfigReload = declareSys({
   path: 'replication/dr/secondary/config/reload/{subsystem}',
   synopsis: 'Reloads a part of the configuration on this secondary.',
   description: `For scripts written for Vault Enterprise, which reload the license with it. There is no license here: the
@@ -428,8 +402,7 @@ call is checked, answered and changes nothing.`,
   operations: { update: { summary: 'Reload configuration.', status: 204, ...DR_OPERATION } },
 });
 
-export const sysReplicationDrSecondaryStranded = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryStranded = declareSys({
   path: 'replication/dr/secondary/stranded',
   synopsis: 'Lists writes that were kept when this cluster rejoined its set.',
   description: `As replication/dr/stranded, on a DR secondary.`,
@@ -437,8 +410,7 @@ export const sysReplicationDrSecondaryStranded = declare({
   operations: { read: { summary: 'List stranded sets.', ...DR_OPERATION, sudo: true } },
 });
 
-export const sysReplicationDrSecondaryStrandedSet = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryStrandedSet = declareSys({
   path: 'replication/dr/secondary/stranded/{id}',
   synopsis: 'Shows the changes in a stranded set, or drops it.',
   description: STRANDED_SET_HELP,
@@ -449,8 +421,7 @@ export const sysReplicationDrSecondaryStrandedSet = declare({
   },
 });
 
-export const sysReplicationDrSecondaryStrandedRecords = declare({
-  backend: 'sys',
+export const sysReplicationDrSecondaryStrandedRecords = declareSys({
   path: 'replication/dr/secondary/stranded/{id}/records',
   synopsis: 'Exports the writes in a stranded set, with their values.',
   description: STRANDED_RECORDS_HELP,

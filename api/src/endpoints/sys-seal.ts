@@ -1,11 +1,10 @@
 /** sys/*: init, unseal, seal, step-down and key rotation. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { KEY_SHARE } from '../key-share-field.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 
-export const sysInit = declare({
-  backend: 'sys',
+export const sysInit = declareSys({
   path: 'init',
   synopsis: 'Initializes a new cluster, or shows whether it is initialized.',
   description: `A new cluster has no keys. Initialization generates a root key that protects all stored data, key shares of which a
@@ -103,8 +102,7 @@ the shares are recovery keys. Unless they are strict, a threshold of them can de
   },
 });
 
-export const sysUnseal = declare({
-  backend: 'sys',
+export const sysUnseal = declareSys({
   path: 'unseal',
   synopsis: 'Accepts one key share for unsealing this node.',
   description: `Each key holder submits one share. The node unseals once it has a threshold of shares. A duplicate
@@ -143,8 +141,7 @@ unless every share is submitted with recover=true.`,
   },
 });
 
-export const sysSeal = declare({
-  backend: 'sys',
+export const sysSeal = declareSys({
   path: 'seal',
   synopsis: 'Seals this node.',
   description: `Stops all operations and discards all keys from memory. The node serves only its status until it is
@@ -162,15 +159,13 @@ unsealed at sys/unseal. A DR secondary requires a DR operation token.`,
   },
 });
 
-export const sysSealStatus = declare({
-  backend: 'sys',
+export const sysSealStatus = declareSys({
   path: 'seal-status',
   inNamespaces: true,
   synopsis: 'Shows whether this node is sealed, and the unseal progress.',
   description: `Shows whether the node is initialized and sealed, the number of shares (n), the threshold (t), and
 the number submitted (progress). With an auto seal, n and t count recovery keys, and seal_state and seal_reason say why
 the node is sealed. No token is required.`,
-  fields: {},
   operations: {
     read: {
       summary: 'Show the state of the seal.',
@@ -182,14 +177,12 @@ the node is sealed. No token is required.`,
   },
 });
 
-export const sysSealBackendStatus = declare({
-  backend: 'sys',
+export const sysSealBackendStatus = declareSys({
   path: 'seal-backend-status',
   synopsis: 'Shows whether the seals of this node work.',
   description: `Every node checks its auto seals regularly: it encrypts a value and decrypts the stored root key. This
 shows the result for each seal, and whether the root key is stored under the current key of all of them (fully_wrapped).
 No token is required.`,
-  fields: {},
   operations: {
     read: {
       summary: 'Show the health of the seals.',
@@ -201,8 +194,7 @@ No token is required.`,
   },
 });
 
-export const sysStepDown = declare({
-  backend: 'sys',
+export const sysStepDown = declareSys({
   path: 'step-down',
   synopsis: 'Makes the active node step down.',
   description: `The node steps down for a while, so that a standby node can take over. A single node stays active. A
@@ -220,14 +212,12 @@ DR secondary requires a DR operation token.`,
   },
 });
 
-export const sysKeyStatus = declare({
-  backend: 'sys',
+export const sysKeyStatus = declareSys({
   path: 'key-status',
   synopsis: 'Shows which encryption key is in use.',
   description: `Shows the term of the key that encrypts new data, its install time, and its approximate number of
 encryptions. The root key has a public ID, a generation and the time of its last rotation. After a rotation,
 "credentials_pending" lists the credentials that are not replaced yet.`,
-  fields: {},
   operations: { read: { summary: 'Show the encryption key in use.', access: 'token' } },
 });
 
@@ -246,13 +236,12 @@ to read older data. Key shares are not changed, and nothing is interrupted.`,
   },
 } as const;
 
-export const sysRotate = declare({ backend: 'sys', path: 'rotate', ...ROTATE });
+export const sysRotate = declareSys({ path: 'rotate', ...ROTATE });
 
 /** The path that OpenBao's CLI uses. */
-export const sysRotateKeyring = declare({ backend: 'sys', path: 'rotate/keyring', ...ROTATE });
+export const sysRotateKeyring = declareSys({ path: 'rotate/keyring', ...ROTATE });
 
-export const sysRotateRoot = declare({
-  backend: 'sys',
+export const sysRotateRoot = declareSys({
   path: 'rotate/root',
   synopsis: 'Rotates the root key.',
   description: `Replaces the root key and the encryption key, so that the former ones decrypt nothing that is written from
@@ -276,8 +265,7 @@ rekey instead. The response has a warning while a secondary lacks the new key.`,
   },
 });
 
-export const sysRotateConfig = declare({
-  backend: 'sys',
+export const sysRotateConfig = declareSys({
   path: 'rotate/config',
   synopsis: 'Sets when the encryption key is rotated automatically.',
   description: `The key is rotated after it was used a number of times (AES-GCM with random nonces is safe for about

@@ -1,7 +1,6 @@
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysSearch = declare({
-  backend: 'sys',
+export const sysSearch = declareSys({
   path: 'search',
   inNamespaces: true,
   synopsis: 'Finds secrets by name.',

@@ -1,24 +1,21 @@
 /** sys/storage/raft/snapshot-load: snapshots that are loaded beside the live data. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 
 const CONTROL = { access: 'token', outsideTransaction: true } as const;
 
-export const sysSnapshotLoad = declare({
-  backend: 'sys',
+export const sysSnapshotLoad = declareSys({
   path: 'storage/raft/snapshot-load',
   synopsis: 'Loads a snapshot beside the live data, to read or recover single items.',
   description: `The body is a snapshot of this cluster. The live data does not change. The active node keeps the snapshot
 for 72 hours, or until it is sealed or steps down.`,
-  fields: {},
   operations: {
     update: { summary: 'Load a snapshot.', stream: 'upload', ...CONTROL },
     list: { summary: 'List the loaded snapshots.', ...CONTROL },
   },
 });
 
-export const sysSnapshotLoadId = declare({
-  backend: 'sys',
+export const sysSnapshotLoadId = declareSys({
   path: 'storage/raft/snapshot-load/{snapshot_id}',
   synopsis: 'Shows or unloads a loaded snapshot.',
   description: 'The status is "loading", with its progress, "ready" or "error".',
@@ -37,8 +34,7 @@ export const sysSnapshotLoadId = declare({
   },
 });
 
-export const sysSnapshotAutoLoad = declare({
-  backend: 'sys',
+export const sysSnapshotAutoLoad = declareSys({
   path: 'storage/raft/snapshot-auto/snapshot-load/{name}',
   synopsis: 'Loads an automated snapshot beside the live data.',
   description: 'Returns immediately. sys/storage/raft/snapshot-load shows the progress.',

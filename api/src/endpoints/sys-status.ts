@@ -1,11 +1,10 @@
 /** sys/*: health, leader, version, metrics and other status of a node. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
 
 const HEALTH_CODE = { type: 'string', in: 'query' } as const;
 
-export const sysHealth = declare({
-  backend: 'sys',
+export const sysHealth = declareSys({
   path: 'health',
   inNamespaces: true,
   synopsis: 'Reports the state of this node as an HTTP status, for load balancers.',
@@ -56,13 +55,11 @@ from the Raft cluster. Query parameters replace each status. The body also has t
   },
 });
 
-export const sysLeader = declare({
-  backend: 'sys',
+export const sysLeader = declareSys({
   path: 'leader',
   inNamespaces: true,
   synopsis: 'Shows which node of this cluster is active.',
   description: `Gives the addresses of the active node, whether it is this one, and since when.`,
-  fields: {},
   operations: {
     read: {
       summary: 'Show the active node.',
@@ -74,13 +71,11 @@ export const sysLeader = declare({
   },
 });
 
-export const sysHaStatus = declare({
-  backend: 'sys',
+export const sysHaStatus = declareSys({
   path: 'ha-status',
   synopsis: 'Lists the nodes of this cluster.',
   description: `One row per node with its addresses, version and whether it is active. Requires a token,
 except on a DR secondary.`,
-  fields: {},
   operations: {
     read: {
       summary: 'List the nodes of the cluster.',
@@ -92,49 +87,40 @@ except on a DR secondary.`,
   },
 });
 
-export const sysHostInfo = declare({
-  backend: 'sys',
+export const sysHostInfo = declareSys({
   path: 'host-info',
   synopsis: 'Shows information about the host of this node.',
   description: `Processor, memory, disk and operating system as the node sees them at the moment, and the last success
 and error of each background job.`,
-  fields: {},
   operations: {
     read: { summary: 'Show host information.', access: 'token', states: ['standby', 'active'] },
   },
 });
 
-export const sysConfigStateSanitized = declare({
-  backend: 'sys',
+export const sysConfigStateSanitized = declareSys({
   path: 'config/state/sanitized',
   synopsis: 'Shows the active configuration, without its secrets.',
   description: `The settings of all configuration files together. Values that could be secret are left out.`,
-  fields: {},
   operations: { read: { summary: 'Show the configuration.', access: 'token' } },
 });
 
-export const sysVersionHistory = declare({
-  backend: 'sys',
+export const sysVersionHistory = declareSys({
   path: 'version-history',
   synopsis: 'Lists the versions this cluster has run.',
   description: `One entry per version of Vault's API, as sys/health names it, with the time it first ran here, the
 version before it, and the releases of this server that implemented it.`,
-  fields: {},
   operations: { list: { summary: 'List the versions that ran here.', access: 'token' } },
 });
 
-export const sysFeatures = declare({
-  backend: 'sys',
+export const sysFeatures = declareSys({
   path: 'features',
   synopsis: 'Shows the features that older versions cannot read.',
   description: `"in_use" has those that this cluster has used, and since when: older versions refuse its data. "available"
 has those that it can start to use. "blocked" names the nodes and secondaries that have to be upgraded first.`,
-  fields: {},
   operations: { read: { summary: 'Show the features in use, and what blocks the others.', access: 'token' } },
 });
 
-export const sysMetrics = declare({
-  backend: 'sys',
+export const sysMetrics = declareSys({
   path: 'metrics',
   synopsis: 'Shows counters, gauges and summaries.',
   description: `JSON, or the text that Prometheus reads with format=prometheus. It needs a token unless the listener

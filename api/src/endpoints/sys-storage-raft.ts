@@ -1,5 +1,5 @@
 /** sys/storage/raft/*: the nodes of a cluster whose storage type is raft. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { DR_OPERATION_TOKEN } from './dr-operation-token.ts';
 import { ON_EACH_NODE, UNSEALED } from './sys-states.ts';
@@ -10,8 +10,7 @@ const WITH_TOKEN = { access: 'token', outsideTransaction: true, ...ON_DR_SECONDA
 /** A read through POST, for clients that send a DR operation token in the body. */
 const READ_BY_UPDATE = { access: 'dr-operation', outsideTransaction: true, states: UNSEALED } as const;
 
-export const sysStorageRaftConfiguration = declare({
-  backend: 'sys',
+export const sysStorageRaftConfiguration = declareSys({
   path: 'storage/raft/configuration',
   synopsis: 'Shows the nodes of this cluster.',
   description: `One row per node with its address, and whether it leads and votes. On a DR secondary a DR
@@ -28,8 +27,7 @@ const SERVER_ID = {
   ...DR_OPERATION_TOKEN,
 } as const;
 
-export const sysStorageRaftRemovePeer = declare({
-  backend: 'sys',
+export const sysStorageRaftRemovePeer = declareSys({
   path: 'storage/raft/remove-peer',
   synopsis: 'Removes a node from this cluster.',
   description: `The node loses its access to the cluster. A removal that would cost the quorum is refused, and so is
@@ -40,8 +38,7 @@ that of the only node. Removing an unknown node succeeds.`,
   },
 });
 
-export const sysStorageRaftPromote = declare({
-  backend: 'sys',
+export const sysStorageRaftPromote = declareSys({
   path: 'storage/raft/promote',
   synopsis: 'Lets a permanent non-voter become a voter.',
   description: 'Autopilot gives the node its vote once it is healthy and stable.',
@@ -49,8 +46,7 @@ export const sysStorageRaftPromote = declare({
   operations: { update: { summary: 'Promote a node.', ...WITH_TOKEN, status: 204 } },
 });
 
-export const sysStorageRaftDemote = declare({
-  backend: 'sys',
+export const sysStorageRaftDemote = declareSys({
   path: 'storage/raft/demote',
   synopsis: 'Makes a node a permanent non-voter.',
   description:
@@ -59,8 +55,7 @@ export const sysStorageRaftDemote = declare({
   operations: { update: { summary: 'Demote a node.', ...WITH_TOKEN, status: 204 } },
 });
 
-export const sysStorageRaftAutopilotState = declare({
-  backend: 'sys',
+export const sysStorageRaftAutopilotState = declareSys({
   path: 'storage/raft/autopilot/state',
   synopsis: 'Shows how healthy the nodes of this cluster are.',
   description: `Shows the health and log position of each node, the failure tolerance, redundancy zones and the
@@ -72,8 +67,7 @@ progress of an automated upgrade. On a DR secondary, use a DR operation token.`,
   },
 });
 
-export const sysStorageRaftAutopilotConfiguration = declare({
-  backend: 'sys',
+export const sysStorageRaftAutopilotConfiguration = declareSys({
   path: 'storage/raft/autopilot/configuration',
   synopsis: 'Shows or sets when a node counts as unhealthy or dead.',
   description: `The settings belong to this cluster. One that has none inherits those of its former primary at a
@@ -117,8 +111,7 @@ that carries nothing but its DR operation token shows the settings.`,
 /** A joining node has no token. It proves that it can open the seal instead. */
 const JOINING = { access: 'unauthenticated', states: UNSEALED, outsideTransaction: true } as const;
 
-export const sysStorageRaftBootstrapChallenge = declare({
-  backend: 'sys',
+export const sysStorageRaftBootstrapChallenge = declareSys({
   path: 'storage/raft/bootstrap/challenge',
   synopsis: 'Gives a challenge to a node that wants to join this cluster.',
   description: `Called by the joining node. The response includes the encrypted root key, which only the cluster's seal or
@@ -127,8 +120,7 @@ its unseal keys decrypt.`,
   operations: { update: { summary: 'Ask to join.', ...JOINING } },
 });
 
-export const sysStorageRaftBootstrapAnswer = declare({
-  backend: 'sys',
+export const sysStorageRaftBootstrapAnswer = declareSys({
   path: 'storage/raft/bootstrap/answer',
   synopsis: 'Admits a node that has answered its challenge.',
   description: `Called by the joining node, to prove the cluster's current seal. The first join converts a lone node to a
@@ -155,8 +147,7 @@ cluster.`,
   operations: { update: { summary: 'Answer the challenge.', ...JOINING } },
 });
 
-export const sysStorageRaftJoin = declare({
-  backend: 'sys',
+export const sysStorageRaftJoin = declareSys({
   path: 'storage/raft/join',
   synopsis: 'Makes this uninitialized node join a Raft cluster.',
   description: `With a Shamir seal the node then needs the cluster's unseal keys. With an auto seal it joins by itself. A
@@ -223,8 +214,7 @@ const REPLACE_ORIGINAL = {
   replace_original: { type: 'bool', in: 'query', default: false, description: OVERRIDES.replaceOriginal },
 } as const;
 
-export const sysStorageRaftSnapshot = declare({
-  backend: 'sys',
+export const sysStorageRaftSnapshot = declareSys({
   path: 'storage/raft/snapshot',
   synopsis: 'Saves or restores a snapshot.',
   description: `${SNAPSHOT} Every storage backend supports snapshots. A DR secondary saves one for a DR operation token,
@@ -244,8 +234,7 @@ given as X-Vault-Token.`,
   },
 });
 
-export const sysStorageRaftSnapshotForce = declare({
-  backend: 'sys',
+export const sysStorageRaftSnapshotForce = declareSys({
   path: 'storage/raft/snapshot-force',
   synopsis: 'Restores a snapshot even if its unseal keys differ.',
   description: `${SNAPSHOT} If they differ from the current keys, the server is sealed afterwards and must be unsealed with them.
@@ -269,8 +258,7 @@ const CONVERSION_FIELDS = {
   },
 } as const;
 
-export const sysStorageRaftSnapshotConvert = declare({
-  backend: 'sys',
+export const sysStorageRaftSnapshotConvert = declareSys({
   path: 'storage/raft/snapshot-convert',
   synopsis: 'Replaces all data with that of a Vault or OpenBao snapshot.',
   description: `This cluster becomes a copy, which rotates and revokes nothing of the source's, unless replace_original is set.
@@ -282,8 +270,7 @@ sys/seal-status shows its progress. After a failure the cluster serves its forme
   operations: { update: { summary: 'Restore a Vault or OpenBao snapshot.', ...UPLOAD, status: 204 } },
 });
 
-export const sysStorageRaftSnapshotDryRun = declare({
-  backend: 'sys',
+export const sysStorageRaftSnapshotDryRun = declareSys({
   path: 'storage/raft/snapshot-dry-run',
   synopsis: 'Reports what the restore of a Vault or OpenBao snapshot would convert.',
   description: `The body is the snapshot. The server changes nothing, and keeps serving. The response is the status of
@@ -295,8 +282,7 @@ audit devices that the snapshot names, which may create an empty file.`,
 
 const ALSO_PENDING = { ...LONG_RUNNING, duringRestore: true } as const;
 
-export const sysStorageRaftConversion = declare({
-  backend: 'sys',
+export const sysStorageRaftConversion = declareSys({
   path: 'storage/raft/conversion',
   synopsis: 'Shows or cancels the latest restore or dry run of a Vault or OpenBao snapshot.',
   description: `Until a restore has completed, the tokens of the former data are valid here. Afterwards those of the source are.

@@ -1,5 +1,5 @@
 /** Random bytes and hashes. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 import { SERVED_LOCALLY } from './placements.ts';
 
 export const RANDOM_FIELDS = {
@@ -15,8 +15,7 @@ export const RANDOM_FIELDS = {
 
 export const RANDOM_SOURCE = '"platform", "seal" or "all"; here they are the same.';
 
-export const sysToolsRandom = declare({
-  backend: 'sys',
+export const sysToolsRandom = declareSys({
   path: 'tools/random',
   inNamespaces: true,
   synopsis: 'Generates random bytes.',
@@ -27,8 +26,7 @@ export const sysToolsRandom = declare({
   },
 });
 
-export const sysToolsRandomBytes = declare({
-  backend: 'sys',
+export const sysToolsRandomBytes = declareSys({
   path: 'tools/random/{source}',
   inNamespaces: true,
   synopsis: 'Generates random bytes.',
@@ -42,8 +40,7 @@ export const sysToolsRandomBytes = declare({
   },
 });
 
-export const sysToolsRandomSourceBytes = declare({
-  backend: 'sys',
+export const sysToolsRandomSourceBytes = declareSys({
   path: 'tools/random/{source}/{urlbytes}',
   inNamespaces: true,
   synopsis: 'Generates random bytes.',
@@ -91,8 +88,7 @@ export const HASH_ALGORITHM = {
   description: HASH_ALGORITHMS,
 } as const satisfies Field;
 
-export const sysToolsHash = declare({
-  backend: 'sys',
+export const sysToolsHash = declareSys({
   path: 'tools/hash',
   inNamespaces: true,
   synopsis: 'Hashes bytes.',
@@ -103,8 +99,7 @@ export const sysToolsHash = declare({
   },
 });
 
-export const sysToolsHashAlgorithm = declare({
-  backend: 'sys',
+export const sysToolsHashAlgorithm = declareSys({
   path: 'tools/hash/{urlalgorithm}',
   inNamespaces: true,
   synopsis: 'Hashes bytes.',

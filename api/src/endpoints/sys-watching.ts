@@ -1,11 +1,10 @@
 /** sys/monitor and sys/in-flight-req: a node's live log and the requests in progress. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
 /** These operations inspect the node, not its data. */
 const INSPECT_NODE = { access: 'token', outsideTransaction: true, states: ['standby', 'active'] } as const;
 
-export const sysMonitor = declare({
-  backend: 'sys',
+export const sysMonitor = declareSys({
   path: 'monitor',
   synopsis: 'Streams the log of this node.',
   description: `The stream ends when the client closes it, when its token may no longer read it, or when this node is sealed
@@ -29,12 +28,10 @@ or stops serving. A client that reads too slowly loses lines, and gets a line wi
   operations: { read: { summary: 'Follow the log.', stream: 'log', ...INSPECT_NODE } },
 });
 
-export const sysInFlightReq = declare({
-  backend: 'sys',
+export const sysInFlightReq = declareSys({
   path: 'in-flight-req',
   synopsis: 'Lists the in-flight requests of this node.',
   description: `By request ID, as the audit log has it: when each began, from which address and client it came, and
 what it asks for. The request for the list is among them.`,
-  fields: {},
   operations: { read: { summary: 'List the requests in flight.', ...INSPECT_NODE } },
 });

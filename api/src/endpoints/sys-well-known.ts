@@ -1,20 +1,17 @@
 /** sys/well-known: engines that answer below /.well-known/. There are none. */
-import { declare } from '../endpoint.ts';
+import { declareSys } from '../endpoint.ts';
 
-export const sysWellKnown = declare({
-  backend: 'sys',
+export const sysWellKnown = declareSys({
   path: 'well-known',
   synopsis: 'Lists the engines that answer below /.well-known/.',
   description: 'By label, the first segment below /.well-known/. No engine of this server has one.',
-  fields: {},
   operations: {
     read: { summary: 'Show the labels with their engines.', access: 'token' },
     list: { summary: 'List the labels.', access: 'token' },
   },
 });
 
-export const sysWellKnownLabel = declare({
-  backend: 'sys',
+export const sysWellKnownLabel = declareSys({
   path: 'well-known/{label}',
   synopsis: 'Shows the engine that answers below one label of /.well-known/.',
   description: 'As sys/well-known, for one label.',

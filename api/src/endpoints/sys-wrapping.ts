@@ -1,5 +1,5 @@
 /** sys/wrapping: response wrapping with single-use tokens. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareSys, type Field } from '../endpoint.ts';
 
 const TOKEN = {
   type: 'string',
@@ -8,19 +8,16 @@ const TOKEN = {
   sensitive: true,
 } as const satisfies Field;
 
-export const sysWrappingWrap = declare({
-  backend: 'sys',
+export const sysWrappingWrap = declareSys({
   path: 'wrapping/wrap',
   inNamespaces: true,
   synopsis: 'Wraps the body of the request.',
   description: 'Returns the body of the request, wrapped. The header X-Vault-Wrap-TTL sets the TTL.',
   freeForm: true,
-  fields: {},
   operations: { update: { summary: 'Wrap a document.', access: 'token', onPerformanceSecondary: 'local' } },
 });
 
-export const sysWrappingUnwrap = declare({
-  backend: 'sys',
+export const sysWrappingUnwrap = declareSys({
   path: 'wrapping/unwrap',
   inNamespaces: true,
   synopsis: 'Returns the wrapped response and consumes the wrapping token.',
@@ -32,8 +29,7 @@ calling token or in the body.`,
   },
 });
 
-export const sysWrappingLookup = declare({
-  backend: 'sys',
+export const sysWrappingLookup = declareSys({
   path: 'wrapping/lookup',
   inNamespaces: true,
   synopsis: 'Shows when, for how long and by which path a response was wrapped.',
@@ -46,8 +42,7 @@ to detect a substituted token.`,
   },
 });
 
-export const sysWrappingRewrap = declare({
-  backend: 'sys',
+export const sysWrappingRewrap = declareSys({
   path: 'wrapping/rewrap',
   inNamespaces: true,
   synopsis: 'Moves a wrapped response into a new wrapping token.',
@@ -59,12 +54,10 @@ export const sysWrappingRewrap = declare({
   },
 });
 
-export const sysWrappingPubkey = declare({
-  backend: 'sys',
+export const sysWrappingPubkey = declareSys({
   path: 'wrapping/pubkey',
   synopsis: 'Shows the public key that wrapping tokens in JWT form are signed with.',
   description: `The receiver of a wrapping token in JWT form can check with it that this cluster signed it (ES512).
 The coordinates are decimal numbers.`,
-  fields: {},
   operations: { read: { summary: 'Show the public key.', access: 'unauthenticated' } },
 });

@@ -1,11 +1,12 @@
 /** The TOTP secrets engine: time-based one-time passwords (RFC 6238). */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
+
+const declare = declareIn('totp');
 
 const NAME = { name: { type: 'string', in: 'path', description: 'Name of the key.' } } as const;
 
 export const totpKeys = declare({
-  backend: 'totp',
   path: 'keys',
   synopsis: 'Lists the keys.',
   description: 'Lists the keys of this mount.',
@@ -14,7 +15,6 @@ export const totpKeys = declare({
 });
 
 export const totpKey = declare({
-  backend: 'totp',
   path: 'keys/{name}',
   synopsis: 'Creates, shows and deletes a key.',
   description: `As a generator, the server stores the key of another service and generates its codes. As a provider,
@@ -65,7 +65,6 @@ it generates a key for an authenticator app and validates that app's codes. A wr
 });
 
 export const totpCode = declare({
-  backend: 'totp',
   path: 'code/{name}',
   synopsis: 'Generates and validates codes.',
   description: 'A read returns the current code. A write validates a code, which cannot be used again.',

@@ -1,6 +1,8 @@
 /** The transit secrets engine: key management. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { LIST_PAGE } from './paging.ts';
+
+const declare = declareIn('transit');
 
 export const TRANSIT_KEY_NAME = {
   type: 'string',
@@ -57,7 +59,6 @@ const VERSION = {
 } as const satisfies Field;
 
 export const transitKeys = declare({
-  backend: 'transit',
   path: 'keys',
   synopsis: 'Lists the keys.',
   description: 'Lists the keys of this mount.',
@@ -66,7 +67,6 @@ export const transitKeys = declare({
 });
 
 export const transitKey = declare({
-  backend: 'transit',
   path: 'keys/{name}',
   synopsis: 'Creates, shows and deletes a key.',
   description: `A key encrypts, signs or authenticates data without ever leaving the server. It has versions: new data is
@@ -99,7 +99,6 @@ Creating a key that exists changes nothing. A key is deleted only after its dele
 });
 
 export const transitKeyConfig = declare({
-  backend: 'transit',
   path: 'keys/{name}/config',
   synopsis: 'Changes the settings of a key.',
   description:
@@ -123,7 +122,6 @@ export const transitKeyConfig = declare({
 });
 
 export const transitKeyRotate = declare({
-  backend: 'transit',
   path: 'keys/{name}/rotate',
   synopsis: 'Rotates a key.',
   description: 'Creates a new version, which protects new data. Old ciphertexts and signatures stay valid.',
@@ -132,7 +130,6 @@ export const transitKeyRotate = declare({
 });
 
 export const transitKeySoftDelete = declare({
-  backend: 'transit',
   path: 'keys/{name}/soft-delete',
   synopsis: 'Soft-deletes a key.',
   description: `The key cannot encrypt, decrypt, sign or be exported until it is restored. Nothing is lost, so use
@@ -142,7 +139,6 @@ this to find out who still needs a key before you delete it permanently.`,
 });
 
 export const transitKeySoftDeleteRestore = declare({
-  backend: 'transit',
   path: 'keys/{name}/soft-delete-restore',
   synopsis: 'Undeletes a soft-deleted key.',
   description: 'Undoes soft-delete.',
@@ -151,7 +147,6 @@ export const transitKeySoftDeleteRestore = declare({
 });
 
 export const transitKeyTrim = declare({
-  backend: 'transit',
   path: 'keys/{name}/trim',
   synopsis: 'Deletes old versions of a key.',
   description: 'Data encrypted with the deleted versions is permanently lost.',
@@ -182,7 +177,6 @@ const WRAPPED_KEY = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitKeyImport = declare({
-  backend: 'transit',
   path: 'keys/{name}/import',
   synopsis: 'Imports a key that was generated elsewhere.',
   description: 'Creates a new key from it. Read wrapping_key first: the key must be sent wrapped.',
@@ -201,7 +195,6 @@ export const transitKeyImport = declare({
 });
 
 export const transitKeyImportVersion = declare({
-  backend: 'transit',
   path: 'keys/{name}/import_version',
   synopsis: 'Imports a new version of an imported key.',
   description: `Adds a version to an imported key, or adds the private key to a version that has only a public key.`,
@@ -214,16 +207,13 @@ export const transitKeyImportVersion = declare({
 });
 
 export const transitWrappingKey = declare({
-  backend: 'transit',
   path: 'wrapping_key',
   synopsis: 'Shows the wrapping key for key imports.',
   description: 'An RSA-4096 public key, generated on first use.',
-  fields: {},
   operations: { read: { summary: 'Show the wrapping key.', access: 'token' } },
 });
 
 export const transitKeyCsr = declare({
-  backend: 'transit',
   path: 'keys/{name}/csr',
   synopsis: 'Signs a certificate request with a key.',
   description: 'Returns a PKCS#10 request for the public key.',
@@ -242,7 +232,6 @@ export const transitKeyCsr = declare({
 });
 
 export const transitKeySetCertificate = declare({
-  backend: 'transit',
   path: 'keys/{name}/set-certificate',
   synopsis: 'Stores the certificate chain of a key.',
   description: 'The first certificate must match the public key; its issuers follow.',
@@ -274,7 +263,6 @@ const EXPORT = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitExport = declare({
-  backend: 'transit',
   path: 'export/{type}/{name}',
   synopsis: 'Shows the key material of an exportable key.',
   description: 'Returns every version that may be used.',
@@ -289,7 +277,6 @@ const PATH_VERSION = {
 } as const satisfies Field;
 
 export const transitExportVersion = declare({
-  backend: 'transit',
   path: 'export/{type}/{name}/{version}',
   synopsis: 'Shows the key material of one version of an exportable key.',
   description: 'Returns one version.',
@@ -308,7 +295,6 @@ const BYOK = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitByokExport = declare({
-  backend: 'transit',
   path: 'byok-export/{destination}/{source}',
   synopsis: 'Encrypts a key for another mount.',
   description: 'Returns what keys/{name}/import of the other mount takes as ciphertext.',
@@ -317,7 +303,6 @@ export const transitByokExport = declare({
 });
 
 export const transitByokExportVersion = declare({
-  backend: 'transit',
   path: 'byok-export/{destination}/{source}/{version}',
   synopsis: 'Encrypts one version of a key for another mount.',
   description: 'Returns what keys/{name}/import of the other mount takes as ciphertext.',
@@ -326,7 +311,6 @@ export const transitByokExportVersion = declare({
 });
 
 export const transitBackup = declare({
-  backend: 'transit',
   path: 'backup/{name}',
   synopsis: 'Backs up a key in plaintext.',
   description: `The key must be exportable and allow_plaintext_backup set. Vault and OpenBao restore the same text.`,
@@ -349,7 +333,6 @@ const RESTORE = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitRestore = declare({
-  backend: 'transit',
   path: 'restore',
   synopsis: 'Restores a key from its backup.',
   description: 'The backup may come from here, from Vault or from OpenBao.',
@@ -361,7 +344,6 @@ export const transitRestore = declare({
 });
 
 export const transitRestoreNamed = declare({
-  backend: 'transit',
   path: 'restore/{name}',
   synopsis: 'Restores a key from its backup under a name of your choice.',
   description: 'The backup may come from here, from Vault or from OpenBao.',
@@ -370,7 +352,6 @@ export const transitRestoreNamed = declare({
 });
 
 export const transitConfigKeys = declare({
-  backend: 'transit',
   path: 'config/keys',
   synopsis: 'Settings for all keys of the mount.',
   description: 'Configures whether encrypting with an unknown key creates it.',
@@ -389,7 +370,6 @@ export const transitConfigKeys = declare({
 });
 
 export const transitCacheConfig = declare({
-  backend: 'transit',
   path: 'cache-config',
   synopsis: 'Size of a cache of keys.',
   description:

@@ -1,5 +1,5 @@
 /** Random bytes and hashes, as the transit engine offers them beside `sys/tools`. */
-import { declare } from '../endpoint.ts';
+import { declareIn } from '../endpoint.ts';
 import { SERVED_EVERYWHERE } from './placements.ts';
 import {
   HASH_ALGORITHM,
@@ -10,8 +10,9 @@ import {
   URL_ALGORITHM,
 } from './sys-tools.ts';
 
+const declare = declareIn('transit');
+
 export const transitRandom = declare({
-  backend: 'transit',
   path: 'random',
   synopsis: 'Generates random bytes.',
   description: 'Returns unpredictable bytes from the system.',
@@ -25,7 +26,6 @@ export const transitRandom = declare({
 });
 
 export const transitRandomBytes = declare({
-  backend: 'transit',
   path: 'random/{source}',
   synopsis: 'Generates random bytes.',
   description: 'Returns unpredictable bytes from the system. The path names their number or their source.',
@@ -39,7 +39,6 @@ export const transitRandomBytes = declare({
 });
 
 export const transitRandomSourceBytes = declare({
-  backend: 'transit',
   path: 'random/{source}/{urlbytes}',
   synopsis: 'Generates random bytes.',
   description: 'Returns unpredictable bytes from the system. The path names their source and number.',
@@ -54,7 +53,6 @@ export const transitRandomSourceBytes = declare({
 });
 
 export const transitHash = declare({
-  backend: 'transit',
   path: 'hash',
   synopsis: 'Hashes bytes.',
   description: 'Returns the cryptographic hash of the given bytes.',
@@ -65,7 +63,6 @@ export const transitHash = declare({
 });
 
 export const transitHashAlgorithm = declare({
-  backend: 'transit',
   path: 'hash/{urlalgorithm}',
   synopsis: 'Hashes bytes.',
   description: 'Returns the cryptographic hash of the given bytes. The path names the algorithm.',

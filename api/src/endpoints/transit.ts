@@ -1,8 +1,10 @@
 /** The transit secrets engine: cryptographic operations. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { SERVED_EVERYWHERE } from './placements.ts';
 import { HASHES, URL_ALGORITHM } from './sys-tools.ts';
 import { TRANSIT_KEY_NAME, TRANSIT_KEY_TYPES } from './transit-keys.ts';
+
+const declare = declareIn('transit');
 
 const PLAINTEXT = {
   type: 'string',
@@ -66,7 +68,6 @@ const RECOVERED_KEY = {
 } as const;
 
 export const transitEncrypt = declare({
-  backend: 'transit',
   path: 'encrypt/{name}',
   synopsis: 'Encrypts data with a key.',
   description: `The ciphertext names the version of the key. A missing key is created, if the policy allows "create"
@@ -99,7 +100,6 @@ on this path.`,
 });
 
 export const transitDecrypt = declare({
-  backend: 'transit',
   path: 'decrypt/{name}',
   synopsis: 'Decrypts data with a key.',
   description: 'Returns the base64 of the data.',
@@ -120,7 +120,6 @@ export const transitDecrypt = declare({
 });
 
 export const transitRewrap = declare({
-  backend: 'transit',
   path: 'rewrap/{name}',
   synopsis: 'Re-encrypts data with the latest version of its key.',
   description: 'The plaintext does not leave the server, so this needs no permission to decrypt.',
@@ -148,7 +147,6 @@ export const transitRewrap = declare({
 });
 
 export const transitDatakey = declare({
-  backend: 'transit',
   path: 'datakey/{plaintext}/{name}',
   synopsis: 'Generates a data key for use outside the server.',
   description:
@@ -190,7 +188,6 @@ const HMAC = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitHmac = declare({
-  backend: 'transit',
   path: 'hmac/{name}',
   synopsis: 'Generates an HMAC of data.',
   description: 'Generates an HMAC. Every key type includes an HMAC key.',
@@ -201,7 +198,6 @@ export const transitHmac = declare({
 });
 
 export const transitHmacAlgorithm = declare({
-  backend: 'transit',
   path: 'hmac/{name}/{urlalgorithm}',
   synopsis: 'Generates an HMAC of data.',
   description: 'Generates an HMAC. The path names the hash.',
@@ -254,7 +250,6 @@ const SIGN = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitSign = declare({
-  backend: 'transit',
   path: 'sign/{name}',
   synopsis: 'Signs data with a key.',
   description: 'The signature names the version of the key.',
@@ -265,7 +260,6 @@ export const transitSign = declare({
 });
 
 export const transitSignAlgorithm = declare({
-  backend: 'transit',
   path: 'sign/{name}/{urlalgorithm}',
   synopsis: 'Signs data with a key.',
   description: 'The signature names the version of the key. The path names the hash.',
@@ -286,7 +280,6 @@ const VERIFY = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const transitVerify = declare({
-  backend: 'transit',
   path: 'verify/{name}',
   synopsis: 'Verifies a signature or an HMAC.',
   description: 'Checks that it matches the data, this key and the given options.',
@@ -297,7 +290,6 @@ export const transitVerify = declare({
 });
 
 export const transitVerifyAlgorithm = declare({
-  backend: 'transit',
   path: 'verify/{name}/{urlalgorithm}',
   synopsis: 'Verifies a signature or an HMAC.',
   description: 'Checks that it matches the data and this key. The path names the hash.',

@@ -1,8 +1,10 @@
 /** Logging in with a user name and a password. */
-import { declare, type Field } from '../endpoint.ts';
+import { declareIn, type Field } from '../endpoint.ts';
 import { OLD_TOKEN_FIELDS } from './old-token-fields.ts';
 import { LIST_PAGE } from './paging.ts';
 import { TOKEN_FIELDS } from './token-fields.ts';
+
+const declare = declareIn('userpass');
 
 const USERNAME = {
   type: 'string',
@@ -26,7 +28,6 @@ const PASSWORD = {
 } as const satisfies Readonly<Record<string, Field>>;
 
 export const userpassUsers = declare({
-  backend: 'userpass',
   path: 'users',
   synopsis: 'Lists the users.',
   description: 'Lists the users of this mount.',
@@ -35,7 +36,6 @@ export const userpassUsers = declare({
 });
 
 export const userpassUser = declare({
-  backend: 'userpass',
   path: 'users/{username}',
   synopsis: 'Creates, shows, changes and deletes a user.',
   description: `A user logs in with a password and gets a token with the given policies and limits.
@@ -58,7 +58,6 @@ Deleting a user does not revoke the tokens it has: revoke the prefix auth/<mount
 });
 
 export const userpassPassword = declare({
-  backend: 'userpass',
   path: 'users/{username}/password',
   synopsis: 'Sets the password of a user.',
   description: 'Replaces the password of an existing user. Its tokens stay as they are.',
@@ -67,7 +66,6 @@ export const userpassPassword = declare({
 });
 
 export const userpassPolicies = declare({
-  backend: 'userpass',
   path: 'users/{username}/policies',
   synopsis: 'Sets the policies of a user.',
   description: 'Replaces the policies that later logins of an existing user get.',
@@ -80,7 +78,6 @@ export const userpassPolicies = declare({
 });
 
 export const userpassLogin = declare({
-  backend: 'userpass',
   path: 'login/{username}',
   synopsis: 'Logs a user in.',
   description: `Returns a token when the password is right. A wrong password and an unknown user return the same
