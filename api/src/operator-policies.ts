@@ -187,11 +187,10 @@ export const ADMIN = 'admin';
 export const ON_CALL_POLICY: string = policyOf(TASKS);
 export const ON_CALL_FAILOVER_POLICY: string = policyOf(FAILOVER_TASKS);
 
-export const ADMIN_POLICY = `# Whoever writes policies can grant themselves any right, so this policy has every capability but scan.
-# A stored policy with scan would rule out a rollback to 0.3.0.
+export const ADMIN_POLICY = `# Whoever writes policies can grant themselves any right, so this policy has every capability.
 # Do not combine it with "${ON_CALL}", whose more specific rules would take precedence.
 path "*" {
-  capabilities          = ["create", "read", "update", "patch", "delete", "list", "recover", "subscribe", "sudo"]
+  capabilities          = ["create", "read", "update", "patch", "delete", "list", "scan", "recover", "subscribe", "sudo"]
   subscribe_event_types = ["*"]
 }
 `;

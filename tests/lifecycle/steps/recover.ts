@@ -1,7 +1,6 @@
 /** Disables a mount under writes, deletes secrets and a group, and recovers them with the commands of the runbook. */
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import { ADMIN, ADMIN_POLICY } from '@holdfast/api/operator-policies';
 import { whileWriting } from '../../acceptance/writers.ts';
 import type { Holding } from '../model.ts';
 import type { Step } from '../step.ts';
@@ -64,11 +63,6 @@ export const recover: Step = {
     await server.command('recover', time, group);
 
     assert.partialDeepStrictEqual((await server.must('GET', group)).data, { id, policies: ['payments'] });
-    // The generated policy lacks `scan`, which would rule out a rollback to 0.3.0. The administrator adds it.
-    if (deployment.production)
-      await server.must('POST', `sys/policies/acl/${ADMIN}`, {
-        policy: ADMIN_POLICY.replace('"list"', '"list", "scan"'),
-      });
     assert.match(await server.command('kv', 'scan', `secret/${folder}`), /^deleted\nrotated$/m);
     await clients.verify(server, written);
     await deployment.settle();
