@@ -157,8 +157,8 @@ export type Report = {
   /** Only in the current report, and with `public_addr`. */
   readonly public_address?: PublicAddressCheck;
   readonly next: readonly string[];
-  /** The steps of `next`, in the same order, for the Web UI. Absent before 0.5.0. */
-  readonly next_steps?: readonly ReportStep[];
+  /** The steps of `next`, in the same order, for the Web UI. */
+  readonly next_steps: readonly ReportStep[];
   /** The whole report as plain text, for copying. */
   readonly text: string;
 };

@@ -140,7 +140,7 @@ export class World implements AsyncDisposable {
       config: {
         ...configOf(name, name),
         apiAddress: address,
-        version: '0.3.0',
+        version: '0.5.0',
         rawStorageEndpoint: true,
         haEnabled: true,
         unauthenticatedAccess: UNAUTHENTICATED_DEFAULT,

@@ -62,7 +62,7 @@ function featuresOf({ vault }: Pick<Site, 'vault'>): Features {
 }
 
 function startUsing({ vault }: Site, feature: string): Promise<void> {
-  return vault.core.store.transact(async (tx) => putJson(tx, featureKey(feature), {}));
+  return vault.core.store.transact(async (tx) => putJson(tx, featureKey(feature), { time: 0 }));
 }
 
 async function snapshotBegin({ vault }: Site): Promise<Json> {
@@ -254,6 +254,30 @@ test('an older standby node blocks the first use on its own cluster and on its D
   await env.clock.advance(3000);
   assert.equal(await blockers(a), '');
   for (const cluster of [a, b]) await cluster.close();
+});
+
+test('on a shared database, each node names one of a release before 0.5.0, once', async () => {
+  const cluster = new SeveralNodes();
+  await cluster.begin(2);
+  await cluster.leases.of('old').echo(OLD_NODE);
+  await cluster.leases.of('older').echo({ ...OLD_NODE, id: 'older', hostname: 'older', features: OF_0_4_0 });
+  await cluster.env.clock.advance(3000);
+  for (const { log } of cluster.nodes) {
+    const warnings = log.lines.filter(({ message }) => message === 'another node is too old');
+    assert.deepEqual(
+      warnings.map(({ fields }) => fields?.['hostname']),
+      ['older'],
+    );
+  }
+  await cluster.close();
+});
+
+test('sys/features lists a retired feature only if the data has it', async () => {
+  const a = await new Sites().add('a');
+  await startUsing(a, 'login-mfa');
+  const features = await a.read('sys/features');
+  assert.ok(features.at('data.in_use.login-mfa'));
+  assert.match(String(features.at('data.available')), /^(?!.*(?:login-mfa|metadata-cas)).*namespaces/);
 });
 
 test('a Raft member blocks the first use only while it sends no heartbeat', async () => {

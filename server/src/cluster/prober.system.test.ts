@@ -127,6 +127,8 @@ test('role, version and clock of the server that answers', async () => {
     [{}, { fenced: {} }, /^stop role: .*replaced/],
     [{}, { epoch: undefined }, /^stop version: .*not a Holdfast/],
     [{}, { protocol_version: undefined }, /^stop version: .*before 0.5.0/],
+    [{}, { version: '0.4.0' }, /^stop version: .*before 0.5.0/],
+    [{}, { version: '0.5.0' }, /^$/],
     [{}, { protocol_version: PROTOCOL_VERSION + 2 }, /^stop version/],
     [{ server_time_utc: Date.now() / 1000 - 30 }, {}, /^warn clock: .*behind/],
     [{ server_time_utc: Date.now() / 1000 + 3600 }, {}, /^stop clock: .*ahead/],

@@ -5,11 +5,11 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '@holdfast/api/values';
-import { compareVersions, OLDEST_PEER } from '@holdfast/core/cluster/autopilot/upgrade';
+import { compareVersions, OLDEST_PEER, TOO_OLD } from '@holdfast/core/cluster/autopilot/upgrade';
 import { DEFAULT_SETTINGS } from '@holdfast/core/model/ha/autopilot-settings';
 import type { Dialler } from '../raft/member/dialler.ts';
 import { type NodeRecord, quorumOf, type Registry, votes } from '../raft/member/registry.ts';
-import { type Inspected, requestStatus, statusConnection, TOO_OLD } from '../raft/member/status.ts';
+import { type Inspected, requestStatus, statusConnection } from '../raft/member/status.ts';
 import type { Check } from './check.ts';
 
 export type ObservedNode = { readonly id: string; readonly isVoter: boolean } & (

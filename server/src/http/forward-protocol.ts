@@ -117,8 +117,7 @@ export function writeOrigin({ method, ingress, rules }: Origin): string {
     metricsOpen: rules.unauthenticatedMetrics,
     redacted: rules.redacted,
   };
-  // With a chroot, nest the origin so that an older version refuses the header. It would ignore an extra field, and serve the
-  // root namespace.
+  // With a chroot the origin is nested, so that a reader that overlooks the chroot refuses the header, and does not serve the root namespace.
   return JSON.stringify(rules.chroot === undefined ? written : { chroot: rules.chroot, origin: written });
 }
 

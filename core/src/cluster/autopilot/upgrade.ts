@@ -10,8 +10,9 @@ import type { RaftCandidate } from '../../model/ha/raft.ts';
 import { upgradeVersionOf } from '../../model/ha/raft.ts';
 import { isHealthy, type ServerHealth } from './health.ts';
 
-/** The oldest release that can be a node of the same Raft cluster. */
+/** The oldest release that can be a node of the same cluster. */
 export const OLDEST_PEER = '0.5.0';
+export const TOO_OLD = `it runs a release before ${OLDEST_PEER}: upgrade every node to ${OLDEST_PEER} first, or stop all nodes and upgrade them together`;
 
 /** A migration that has begun. It is stored, because the active node changes before it ends. */
 export type Migration = {

@@ -7,7 +7,9 @@
 import type { Clock, Env, Log } from '../../base/env.ts';
 import { LEASE_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '../../base/limits.ts';
 import type { Echo, Member, NodeInfo } from '../../model/ha/nodes.ts';
+import { isSupportedPeer } from '../../replication/link/program.ts';
 import { FEATURES } from '../../storage/ledger/features.ts';
+import { TOO_OLD } from '../autopilot/upgrade.ts';
 import type { Leaser } from '../lease/lease.ts';
 import type { KeyHandover } from './key-handover.ts';
 import { ReadGrants, type ReadsRole } from './read-grants.ts';
@@ -71,7 +73,12 @@ export class Membership {
       ...this.#readGrants.fields(reads, this.#members),
       ...this.#sealNotices.fields(disarm),
     });
+    const before = this.#members;
     this.#members = await this.readMembers();
+    // Raft members refuse such a node. A shared database cannot.
+    for (const { id, hostname, apiAddress: address, features = [] } of this.#members)
+      if (!isSupportedPeer(features) && !before.some((known) => known.id === id))
+        this.#log.write('warn', 'another node is too old', { hostname, address, reason: TOO_OLD });
   }
 
   /** Reads the current members. A node that a status response has shown is among `otherNodes` from then on. */

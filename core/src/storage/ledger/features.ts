@@ -33,8 +33,8 @@ const FLAGS = [
 export const LOCAL_MARK = 'local-released-leases';
 export const SHARED_MARK = 'policy-settings';
 
-/** Features that the marks have replaced. Data and peers of earlier releases name them. */
-const RETIRED = [
+/** Features that the marks have replaced. Earlier data names them, and 0.5.0 admits no peer that lacks one in use. */
+export const RETIRED: Features = [
   'adopted-recovery-keys',
   'closed-items',
   'group-aliases-local',

@@ -10,10 +10,12 @@
  *   -    A process at the expected address takes precedence over any other.
  *   -    A registry is taken only from an accepted process, and given to none that is refused.
  */
+
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '@holdfast/api/values';
 import { text } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
+import { TOO_OLD } from '@holdfast/core/cluster/autopilot/upgrade';
 import type { StoreStatus } from '@holdfast/core/storage/ledger/member/store-status';
 import type { FrameSocket } from '../../cluster/frame-socket.ts';
 import { splitAddress } from '../../cluster/tls-network.ts';
@@ -35,7 +37,6 @@ import {
   type StatusResponse,
   send,
   statusConnection,
-  TOO_OLD,
   within,
 } from './status.ts';
 import type { Tunnels } from './tunnels.ts';

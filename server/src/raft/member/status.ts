@@ -18,9 +18,6 @@ import type { LogEnd } from './wal.ts';
 export const SILENCE_MS = 3000;
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
-export const TOO_OLD =
-  'it runs a release before 0.5.0: upgrade every node to 0.5.0 first, or stop all nodes and upgrade them together';
-
 export type Report = {
   readonly active: boolean;
   readonly disk: Disk;

@@ -2,7 +2,7 @@
 
 import { reportEntries } from '@holdfast/api/conditions/released';
 import { sysReplicationDrReport } from '@holdfast/api/endpoints/sys-replication-failover';
-import type { Report, ReportStep } from '@holdfast/api/failover';
+import type { Report } from '@holdfast/api/failover';
 import type { ReportEntry, StoredReport } from '@holdfast/api/report';
 import { Link, useSearchParams } from 'wouter';
 import { useTypedRead } from '../../api/use-typed-read.ts';
@@ -155,13 +155,12 @@ function OneReport({ report }: { readonly report: Report }) {
   );
 }
 
-/** Lists the operator's next steps. A server of an older release sends only their texts (`next`), without links to pages. */
+/** Lists the operator's next steps. */
 function Next({ report }: { readonly report: Report }) {
-  const steps: readonly ReportStep[] = report.next_steps ?? report.next.map((text) => ({ text }));
   return (
     <Card title="What to do next">
       <ol className="numbered">
-        {steps.map(({ text, page }) => (
+        {report.next_steps.map(({ text, page }) => (
           <li key={text}>
             <p>
               {text

@@ -55,8 +55,7 @@ export class Arming {
   heartbeat(durable: number, confirmed: number): { readonly intent: ArmingIntent; answered?(): void } {
     if (this.#from !== undefined && durable >= this.#from) this.#become('armed');
     const [intent, changes] = [this.#intent, this.#changes];
-    // A secondary of release 0.3.0 may take over on this heartbeat alone, until the next write to the witness. So the witness no
-    // longer rules that out.
+    // The secondary stores this intent. From here on, only a later write to the witness counts as ruling out a takeover.
     if (intent === 'armed') this.#isOpenAtWitness = false;
     if (intent === 'armed' && durable < confirmed) return { intent: 'unchanged' };
     return {

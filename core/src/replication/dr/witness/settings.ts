@@ -23,10 +23,7 @@ type Chosen = {
   readonly ttlMs: number;
   readonly cooldownMs: number;
   readonly stopReads: boolean;
-  /**
-   * Whether token and lease renewals must survive a failover. Stored only if false, so that the default equals what release 0.3.0
-   * stores and sends.
-   */
+  /** Whether token and lease renewals must survive a failover. Stored only if false. */
   readonly losslessRenewals?: boolean | undefined;
   readonly paused: boolean;
 };
@@ -50,10 +47,7 @@ export type FailoverSettings = Chosen & {
   readonly rivals: readonly string[];
   /** The cluster ID of the former primary, until it rejoins. */
   readonly absentPrimary?: string | undefined;
-  /**
-   * On the designated secondary: the primary has armed it under this revision. A node of 0.3.0 drops the field before it answers
-   * a heartbeat, so that response also rules out a takeover.
-   */
+  /** On the designated secondary: the primary has armed it under this revision. */
   readonly armedRevision?: number | undefined;
   /** The last Raft recovery before that, if any. A later one may have rolled the data back, and so disarms. */
   readonly armedRecovery?: number | undefined;

@@ -4,6 +4,7 @@
  */
 
 import { utc } from '@holdfast/api/time';
+import { objectOf } from '@holdfast/api/values';
 import type { Clock } from '../../../base/env.ts';
 import { goDuration } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -51,6 +52,8 @@ export type ApiResult = {
 const SKEW_WARN_MS = 2000;
 /** A promotion would end tokens and leases that much too early or too late. */
 const SKEW_STOP_MS = 300_000;
+/** Two of these speak the current protocol. */
+const UNSUPPORTED_RELEASE = /^0\.[1-4]\./;
 const ACTIVATION_PATHS: Readonly<Record<ReplicationKind, RegExp>> = {
   dr: /^sys\/replication\/dr\/primary\/secondary-token$/,
   performance: /^sys\/replication\/(?:performance\/)?primary\/secondary-token$/,
@@ -105,7 +108,9 @@ async function queryPrimary(input: ApiCheckInput): Promise<ApiResult> {
   if ('hop' in health) return { findings: unanswered(health, access) };
   const seconds = health.body['server_time_utc'];
   if (typeof seconds !== 'number') return { findings: ofOtherService(health, access) };
-  const status = objectOf(bodyOf(await prober.read(access, `sys/replication/${mode}/status`))['data']);
+  const statusOf = async (kind: ReplicationKind) =>
+    objectOf(bodyOf(await prober.read(access, `sys/replication/${kind}/status`))['data']);
+  const status = await statusOf(mode);
   const findings = {
     proxy: go(
       health.via === ''
@@ -117,6 +122,8 @@ async function queryPrimary(input: ApiCheckInput): Promise<ApiResult> {
     clock: clockFinding(Math.max(0, seconds * 1000 - answered) + Math.min(0, (seconds + 1) * 1000 - asked)),
   };
   if (hasFailed({ role: findings.role })) return { findings };
+  // Without a token, only the status of DR replication names the release.
+  const release = textOf((mode === 'dr' ? status : await statusOf('dr'))['version']);
   const clusterAddress =
     textOf(status['primary_cluster_addr']) ||
     textOf(status['cluster_address']) ||
@@ -128,7 +135,7 @@ async function queryPrimary(input: ApiCheckInput): Promise<ApiResult> {
       version:
         status['mode'] === undefined && input.isConnected
           ? go('The clusters are connected, so they share a replication protocol.')
-          : versionOf(status, MODES[mode].protocolVersion),
+          : versionOf(status, release, MODES[mode].protocolVersion),
       token: await tokenOf(input),
     },
     setId: textOf(status['cluster_id']),
@@ -190,7 +197,7 @@ function roleOf(health: Json, status: Json, { mode, ownClusterId }: ApiCheckInpu
   );
 }
 
-function versionOf(status: Json, own: number): Finding {
+function versionOf(status: Json, release: string, own: number): Finding {
   const level = status['protocol_version'];
   if (status['mode'] === undefined)
     return warn('The listener hides the replication status.', 'Compare "holdfast version" on both sides.');
@@ -199,12 +206,12 @@ function versionOf(status: Json, own: number): Finding {
       'The primary is not a Holdfast server.',
       'For Vault or OpenBao, enable a warm standby with "holdfast operator dr source enable", or move the data with "holdfast operator import".',
     );
-  if (level === own) return go(`Both sides speak replication protocol ${own}.`);
-  if (typeof level !== 'number' || level < own)
+  if (typeof level !== 'number' || level < own || UNSUPPORTED_RELEASE.test(release))
     return stop(
       'The primary runs a release before 0.5.0, which this server does not follow.',
       'Upgrade the primary to 0.5.0 or later first.',
     );
+  if (level === own) return go(`Both sides speak replication protocol ${own}.`);
   const finding = level > own + 1 ? stop : warn;
   return finding(
     `The primary speaks replication protocol ${level}, this server ${own}.`,
@@ -238,10 +245,6 @@ async function tokenOf({ mode, prober, access, token }: ApiCheckInput): Promise<
 
 function bodyOf(reply: ApiReply | TraceFailure): Json {
   return 'hop' in reply ? {} : reply.body;
-}
-
-function objectOf(value: unknown): Json {
-  return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 
 /** Sanitizes a value, because an untrusted server may have sent it and a terminal will show it. */

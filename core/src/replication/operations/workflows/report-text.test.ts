@@ -41,7 +41,7 @@ const PRESENT: CurrentState = {
 };
 
 test('each next step has its page on the right cluster, and names its command only for the CLI', () => {
-  const { next, next_steps = [] } = reportOf(REJOIN, {
+  const { next, next_steps } = reportOf(REJOIN, {
     ...PRESENT,
     absent: [peer('lisbon')],
     cooldownUntil: 5000,
@@ -63,5 +63,5 @@ test('each next step has its page on the right cluster, and names its command on
 test('a step on a cluster whose address is unknown keeps its command, and has no page', () => {
   const absent = [{ ...peer('lisbon'), apiAddress: '' }];
   const { next, next_steps } = reportOf(REJOIN, { ...PRESENT, absent });
-  assert.deepEqual(next_steps?.[0], { text: next[0] });
+  assert.deepEqual(next_steps[0], { text: next[0] });
 });
