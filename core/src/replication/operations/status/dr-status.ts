@@ -215,10 +215,9 @@ function secondaryLink(facts: StatusFacts, session: SessionView): SecondaryLink 
   return {
     node_id: session.id,
     api_address: session.apiAddress,
-    cluster_address:
-      session.clusterAddresses[0] === undefined ? '' : shownAddress(session.clusterAddresses[0]),
+    cluster_address: shownOrEmpty(session.clusterAddresses[0]),
     connection_status: session.connected ? 'connected' : 'disconnected',
-    last_heartbeat: session.lastHeartbeat === undefined ? null : rfc3339(session.lastHeartbeat),
+    last_heartbeat: timeOrNull(session.lastHeartbeat),
     clock_skew_ms: String(session.clockSkewMs),
     last_heartbeat_duration_ms: String(Math.round(session.roundTripMs)),
     replication_primary_canary_age_ms: String(session.canaryAgeMs),
@@ -251,7 +250,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     cluster_id: setId,
     ...(link !== undefined && { secondary_id: link.secondaryId }),
     known_primary_cluster_addrs: link === undefined ? [] : primaryAddresses(link).map(shownAddress),
-    primary_cluster_addr: link === undefined ? '' : shownAddress(link.primaryAddress),
+    primary_cluster_addr: shownOrEmpty(link?.primaryAddress),
     primaries: link === undefined && view.source === undefined ? [] : [primaryLink(facts, link)],
     last_remote_wal: lastRemoteWal(facts),
     last_wal: head.index,
@@ -271,7 +270,7 @@ function secondaryStatus(facts: StatusFacts, setId: string, link: Link | undefin
     lag_unknown_since: timeOrNull(lagUnknownSince(facts)),
     lag_records_at_last_contact: missingRecords(facts) ?? null,
     lag_seconds: lagSeconds(facts),
-    last_contact: view.contact === undefined ? null : rfc3339(view.contact.time),
+    last_contact: timeOrNull(view.contact?.time),
     seconds_since_contact: shownSeconds(silentMs(facts)),
     contact_address: shownOrEmpty(view.contact?.address),
     if_promoted: outlookView(
@@ -306,13 +305,12 @@ function stateOf(view: SecondaryView): string {
 
 function primaryLink(facts: StatusFacts, link: Link | undefined): LinkStatus {
   const { view } = facts;
-  const contact = view.contact?.time;
   return {
     api_address: link?.primaryApiAddress ?? servingClusterOf(facts)?.apiAddress ?? '',
     // The node's own address comes after that of a load balancer.
     cluster_address: shownOrEmpty(link && primaryAddresses(link).at(-1)),
     connection_status: view.connection === 'ready' ? 'connected' : 'disconnected',
-    last_heartbeat: contact === undefined ? null : rfc3339(contact),
+    last_heartbeat: timeOrNull(view.contact?.time),
     clock_skew_ms: String(view.clockSkewMs),
     last_heartbeat_duration_ms: String(Math.round(view.roundTripMs)),
     replication_primary_canary_age_ms: String(canaryAgeMs(facts)),
@@ -338,16 +336,15 @@ function progressOf(facts: StatusFacts): SyncStatus {
 
 function servingView(serving: ServingCluster | undefined): ServingStatus | null {
   if (serving === undefined) return null;
-  const [address] = serving.clusterAddresses;
   return {
     this_cluster: serving.thisCluster,
     cluster_name: serving.clusterName ?? '',
     cluster_id: serving.clusterId,
     api_address: serving.apiAddress,
-    cluster_address: address === undefined ? '' : shownAddress(address),
+    cluster_address: shownOrEmpty(serving.clusterAddresses[0]),
     epoch: serving.epoch ?? null,
-    since: serving.since === undefined ? null : rfc3339(serving.since),
-    last_heard: serving.heard === undefined ? null : rfc3339(serving.heard),
+    since: timeOrNull(serving.since),
+    last_heard: timeOrNull(serving.heard),
     seconds_since_heard: shownSeconds(serving.silentMs),
     silent: serving.silent ?? false,
   };
