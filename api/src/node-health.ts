@@ -3,7 +3,7 @@
  * kept.
  */
 import { hostOf, onHostOf } from './doctor/report.ts';
-import { isObject } from './values.ts';
+import { objectOf, undefinedOnError } from './values.ts';
 
 const UNFIT = ['audit', 'commits', 'storage', 'disk', 'witness', 'secondary', 'primary'] as const;
 const SEAL_STATES = ['waiting', 'sealed-by-operator', 'migration', 'misconfigured'] as const;
@@ -53,6 +53,8 @@ export type NodeHealth = {
   readonly isolated?: true;
   /** The cluster, or some imported mounts, are a copy of another cluster. */
   readonly copy?: true;
+  /** It became that copy by leaving its replication set. */
+  readonly left_set?: true;
   readonly exported?: true;
   readonly faults?: readonly NodeFault[];
   /** Why a node with an auto seal is sealed. */
@@ -63,7 +65,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Parses a sys/health response. Without a response, or with the error page of a proxy, the node is down. */
 export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHealth {
-  const health = fieldsOf(body);
+  const health = objectOf(undefinedOnError(() => JSON.parse(body)));
   const state = stateOf(status, health);
   const faults = health['faults'];
   const [id, setId] = [health['cluster_id'], health['replication_dr_set_id']];
@@ -82,6 +84,7 @@ export function nodeHealthOf(api_address: string, status = 0, body = ''): NodeHe
     ...(health['storage_damaged'] === true && { damaged: true }),
     ...(health['isolated_copy'] === true && { isolated: true }),
     ...('copy' in health && { copy: true }),
+    ...(health['left_replication_set'] === true && { left_set: true }),
     ...(health['exported'] === true && { exported: true }),
     ...(Array.isArray(faults) && { faults: NODE_FAULTS.filter((fault) => faults.includes(fault)) }),
     ...(seal_state && { seal_state }),
@@ -107,15 +110,6 @@ export function apiAddressesOf(apiAddress: string, clusterAddresses: readonly st
 
 function isId(value: unknown): value is string {
   return typeof value === 'string' && /^[\w-]{1,64}$/.test(value);
-}
-
-function fieldsOf(body: string): Fields {
-  try {
-    const parsed: unknown = JSON.parse(body);
-    return isObject(parsed) ? parsed : {};
-  } catch {
-    return {};
-  }
 }
 
 function stateOf(status: number, health: Fields): NodeHealth['state'] {

@@ -147,14 +147,20 @@ export function statusOfHealth(
   };
 }
 
+/** Returns the clusters that serve in this replication set. The first was promoted last, and counts as the primary. */
+export function primariesIn<T extends Pick<ObservedCluster, 'state' | 'epoch'>>(
+  clusters: readonly T[],
+): readonly T[] {
+  return clusters
+    .filter(({ state }) => state === 'serving')
+    .toSorted((one, other) => (other.epoch ?? 0) - (one.epoch ?? 0));
+}
+
 /** Returns the cluster that serves clients, and a summary that warns of any other that also accepts writes. */
 export function whoServes(observed: readonly ObservedCluster[]): WhoServes {
   const clusters = observed.filter((seen, at) => !observed.slice(0, at).some(isSameWriterAs(seen)));
   const inState = (state: ObservedCluster['state']) => clusters.filter((cluster) => cluster.state === state);
-  const [first, ...rivals] = [
-    ...inState('serving').toSorted((one, other) => (other.epoch ?? 0) - (one.epoch ?? 0)),
-    ...inState('left').filter(({ serves }) => serves),
-  ];
+  const [first, ...rivals] = [...primariesIn(clusters), ...inState('left').filter(({ serves }) => serves)];
   if (first === undefined) {
     const advice = failoverAdvice(inState('standby'));
     return { serving: null, summary: `No reachable cluster is serving.${advice}`, clusters };

@@ -57,5 +57,10 @@ export const WRITES_BLOCKED =
 export const DETACH_COPY =
   'To rehearse on this copy, detach it with "holdfast write sys/replication/dr/primary/disable force=true". A rejoin would make it a DR secondary of the original.';
 
+/** The next step for a DR secondary that has left its replication set. */
+export const SECONDARY_LEFT = ({ peer, primary }: Pick<Names, 'peer' | 'primary'>) =>
+  `Keep clients away from ${peer}. Revoke it on ${primary}, and add it again if it is to be a DR secondary.`;
+export const PRIMARY_LEFT = 'Do not fail over while it serves. Read its status.';
+
 export const AFTER_EXPORT =
   'Move the clients to the target of the export. If that lacks the data, stop it, and run "holdfast operator export -cancel -force" on the primary.';

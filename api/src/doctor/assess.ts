@@ -5,12 +5,20 @@
 
 import { CLOCKS, NETWORK, NODES, PUBLIC_ADDRESS, SETTINGS } from '../checks.ts';
 import { stepOf, UNNAMED, worded } from '../conditions/condition.ts';
+import { PRIMARY_LEFT, SECONDARY_LEFT } from '../conditions/shared-advice.ts';
 import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { counted } from '../counted.ts';
 import { bySeverity, isFinding, worstOf } from '../severity.ts';
-import type { Examination, MissingNode } from '../survey/examine.ts';
-import { addressOf, type Site } from '../survey/survey.ts';
-import { clusterWithAddress } from '../who-serves.ts';
+import {
+  addressOf,
+  clusterLabel,
+  type Examination,
+  type MissingNode,
+  type Site,
+  type Survey,
+  servingSite,
+} from '../survey/survey.ts';
+import { clusterWithAddress, primariesIn } from '../who-serves.ts';
 import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
 import {
   authorityOf,
@@ -53,11 +61,11 @@ const SPLIT_BRAIN = {
 
 /** Builds the doctor's report. `sites` says which clusters serve, also those that gave no report. Files are checked only with `generated`. */
 export function assessDeployment(
-  examination: Examination,
-  sites: readonly Site[] = [],
+  survey: Pick<Survey, 'sites' | keyof Examination>,
   generated?: Generated,
 ): DeploymentReport {
-  const { visits } = examination;
+  const examination = { visits: [], missing: [], ...survey };
+  const { sites, visits } = examination;
   const otherPrimaries = unreportedPrimaries(visits, sites);
   const missing = [
     ...otherPrimaries,
@@ -75,7 +83,7 @@ export function assessDeployment(
     files: fileResults.filter((result) => 'gap' in result),
   };
   const all: readonly Located[] = [
-    ...missing.map(({ node, problem }) => ({ ...problem, node })),
+    ...missing.map(({ node, problem, cluster_id }) => ({ ...problem, node, peer: cluster_id })),
     ...roleChecks({ ...examination, missing }),
     ...settingChecks(visits),
     ...fileResults.filter((result) => 'state' in result),
@@ -84,14 +92,7 @@ export function assessDeployment(
     ...ownChecks(examination),
     ...publicChecks(examination),
   ];
-  const findings = mergeFindings(all.filter(isFinding)).map((finding) =>
-    isSplit && finding.name === 'public-name'
-      ? {
-          ...finding,
-          remedy: 'End the split brain first: both primaries pass the health check of a load balancer.',
-        }
-      : finding,
-  );
+  const findings = mergeFindings(all.filter(isFinding).map((check) => withRemedy(check, sites, isSplit)));
   const stateOfNode = (node: string) => worstOf(findings.filter(({ nodes }) => nodes.includes(node)));
   const total = visits.length + missing.length;
   const unchecked =
@@ -149,6 +150,20 @@ export function assessDeployment(
   };
 }
 
+/** Replaces the remedy of a finding that follows from the state of the sites, which a single node does not see. */
+function withRemedy({ peer, ...check }: Located, sites: readonly Site[], isSplit: boolean): Located {
+  if (isSplit && check.name === 'public-name')
+    return {
+      ...check,
+      remedy: 'End the split brain first: both primaries pass the health check of a load balancer.',
+    };
+  const left = sites.find(({ cluster_id, state }) => peer && cluster_id === peer && state === 'left');
+  if (left === undefined) return check;
+  const [name, primary] = [clusterLabel(left), servingSite(sites)];
+  const step = primary ? SECONDARY_LEFT({ peer: name, primary: clusterLabel(primary) }) : PRIMARY_LEFT;
+  return { ...check, remedy: `${name} has left this replication set. ${step}` };
+}
+
 function mergeFindings(checks: readonly Located[]): readonly DeploymentFinding[] {
   const findings = new Map<string, DeploymentFinding>();
   for (const { node, ...check } of checks) {
@@ -171,12 +186,8 @@ function unreportedPrimaries(visits: Visits, sites: readonly Site[]): readonly M
   const isIn = (nodes: Visits, { cluster_id }: Site) =>
     nodes.some(({ report }) => report.cluster_id === cluster_id);
   const primaries = visits.filter(({ report }) => report.role === 'primary');
-  const writers = sites.filter(
-    (seen) => seen.state === 'serving' && (isIn(primaries, seen) || !isIn(visits, seen)),
-  );
-  const [newest, ...rivals] = writers
-    .toSorted((one, other) => other.epoch - one.epoch)
-    .map(clusterWithAddress);
+  const writers = primariesIn(sites).filter((seen) => isIn(primaries, seen) || !isIn(visits, seen));
+  const [newest, ...rivals] = writers.map(clusterWithAddress);
   if (rivals.length === 0) return [];
   const warnings = rivals.map((rival) => ` ${rival} also accepts writes: keep clients away from it.`);
   const reason = `Split brain: ${newest} serves now.${warnings.join('')}`;
@@ -185,6 +196,7 @@ function unreportedPrimaries(visits: Visits, sites: readonly Site[]): readonly M
     .map((site) => ({
       node: authorityOf(addressOf(site)),
       cluster_name: site.cluster_name,
+      cluster_id: site.cluster_id,
       problem: { ...SPLIT_BRAIN, reason },
     }));
 }

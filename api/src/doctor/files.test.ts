@@ -31,10 +31,9 @@ function assess(
   const { state, checks, findings, not_checked } = assessDeployment(
     {
       visits: [{ node: NODE, report, aheadMs: [0, 0] }],
-      missing: missing.map((node) => ({ node, cluster_name: '', problem })),
-      publicHealth: undefined,
+      missing: missing.map((node) => ({ node, cluster_name: '', cluster_id: '', problem })),
+      sites: [],
     },
-    [],
     { plan: { kind: 'planned', paths: [] }, hosts: [HOST], podSites: [], ...generated },
   );
   return [

@@ -4,7 +4,7 @@
  */
 
 import { FILES } from '../checks.ts';
-import type { Examination } from '../survey/examine.ts';
+import type { Examination } from '../survey/survey.ts';
 import { type FileState, hostOf, type LocatedCheck, type NodeFiles } from './report.ts';
 
 type GeneratedFile = { readonly name: string; readonly state: FileState };

@@ -21,7 +21,11 @@ export const DOCTOR_CHECKS = {
 
 export type DoctorCheckName = keyof typeof DOCTOR_CHECKS;
 
-export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & { readonly state: Severity };
+export type NodeCheck = Omit<Check<DoctorCheckName>, 'state'> & {
+  readonly state: Severity;
+  /** The ID of the cluster that could not be reached. */
+  readonly peer?: string;
+};
 
 export type LocatedCheck = NodeCheck & { readonly node: string };
 

@@ -48,6 +48,8 @@ const FAULTS: Readonly<Record<Exclude<NodeFault, 'public-address'>, string>> = {
   'certificate-expired': 'A TLS certificate has expired',
 };
 
+const AFTER_LEAVING = `If the original still serves, keep clients away from this cluster. To make it a DR secondary again, revoke it there, and add it again. ${CONDITIONS.copy.next}`;
+
 /** Whether the site has lost its Raft quorum: some nodes respond, but too few voters, and unsealing them would not help. */
 export function lacksQuorum(site: Site): boolean {
   if (!responds(site) || isRunning(site)) return false;
@@ -109,12 +111,19 @@ function stateProblems(node: NodeHealth, site: Site): readonly Finding[] {
   const repair = isActive
     ? { args: ['-f', `sys/replication/${site.state === 'standby' ? 'dr/secondary/' : ''}merkle-check`] }
     : { next: 'Wait while the node copies the data from the other nodes, then check its disk.' };
+  const copy = node.left_set
+    ? {
+        ...found(
+          'copy',
+          `${clusterLabel(site)} has left its replication set, and is a copy of its former primary.`,
+        ),
+        next: AFTER_LEAVING,
+      }
+    : found('copy', `The data ${where} is a restored or imported copy of another cluster.`);
   return [
     unfit && found(unfit[0], `${unfit[1]} ${where}.`),
     node.isolated && found('isolated-copy', `The server runs as an isolated copy ${where}.`),
-    isFencedCopy(site)
-      ? undefined
-      : node.copy && found('copy', `The data ${where} is a restored or imported copy of another cluster.`),
+    node.copy && !isFencedCopy(site) ? copy : undefined,
     node.damaged && { ...found('damage', `Stored data is damaged ${where}.`), ...repair },
   ].filter((one) => one !== undefined);
 }

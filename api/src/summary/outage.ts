@@ -5,7 +5,13 @@
  * reported that it can take over and will not do so automatically.
  */
 import { stepOf, worded } from '../conditions/condition.ts';
-import { commandStep, MAYBE_NO_SERVICE, NO_SERVICE, statusStep } from '../conditions/shared-advice.ts';
+import {
+  commandStep,
+  MAYBE_NO_SERVICE,
+  NO_SERVICE,
+  PRIMARY_LEFT,
+  statusStep,
+} from '../conditions/shared-advice.ts';
 import { CONDITIONS } from '../conditions/table.ts';
 import { checksOf, clusterLabel, failedCheckOf, responds, type Site, type Survey } from '../survey/survey.ts';
 import { utcOf } from '../time.ts';
@@ -56,7 +62,7 @@ function leftSite(site: Site): Finding {
     site,
     text: `${clusterLabel(site)} has left this replication set, and may still serve.`,
     risk: 'Its writes are not replicated.',
-    next: statusStep('Do not fail over while it serves. Read its status.'),
+    next: statusStep(PRIMARY_LEFT),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Finds replication problems between the clusters while one of them serves, including the work that a failover leaves. Pure. */
-import { commandStep, statusStep } from '../conditions/shared-advice.ts';
+import { commandStep, SECONDARY_LEFT, statusStep } from '../conditions/shared-advice.ts';
 import { CONDITIONS } from '../conditions/table.ts';
 import {
   addressList,
@@ -70,7 +70,11 @@ function peerProblem(site: Site, primary: Site): Finding | undefined {
   }
   if (site.state === 'replaced' || site.state === 'out-of-service' || site.status?.role === 'idle')
     return rejoinProblem(site, primary);
-  if (site.state === 'left') return leftProblem(site, primary);
+  if (site.state === 'left') {
+    const code = primary.status?.protection?.protected ? 'link-down' : 'unprotected';
+    const text = `${names.peer} has left this replication set, and accepts writes of its own.`;
+    return { code, site: primary, names, text, next: SECONDARY_LEFT };
+  }
   if (site.state === 'standby') return site.status?.source ? undefined : linkProblem(site, primary);
   if (responds(site)) return undefined;
   const isAutomatic = tookOverAutomatically(primary);
@@ -85,17 +89,6 @@ function peerProblem(site: Site, primary: Site): Finding | undefined {
   const time = utcOf(primary.status?.last_promotion?.time ?? '');
   const text = `${names.primary} took over ${isAutomatic ? 'automatically ' : ''}at ${time}, and ${names.peer} is not back.`;
   return { code: isAutomatic ? 'auto-failover' : 'old-primary-away', site: primary, names, text };
-}
-
-/** A secondary has disabled its replication, and the primary still counts on it. */
-function leftProblem(site: Site, primary: Site): Finding {
-  const names = namesOf(site, primary);
-  return {
-    code: primary.status?.protection?.protected ? 'link-down' : 'unprotected',
-    site: primary,
-    text: `${names.peer} has left this replication set, and accepts writes of its own.`,
-    next: `Keep clients away from ${names.peer}. Revoke it on ${names.primary}, and add it again if it is to be a DR secondary.`,
-  };
 }
 
 function tookOverAutomatically({ status, epoch }: Site): boolean {

@@ -86,6 +86,11 @@ const CASES: Readonly<Record<string, readonly [Survey, string, RegExp?]>> = {
   ],
   'one audit device failing': [of(a({}, { faults: ['audit'] }), b()), 'warning alert', /collector/],
   copy: [of(a({}, { copy: true }), b()), 'warning storage', /replace-original/],
+  'a copy that has left its replication set': [
+    of(site('b', 'serving', { mode: 'disabled' }, { copy: true, left_set: true })),
+    'warning storage no-secondary',
+    /keep clients away.* add it again.*replace-original/,
+  ],
   'a copy that is fenced beside its original': [
     of(a(), b(), site('c', 'replaced', { fenced: { copy: true } }, { copy: true })),
     'warning storage',

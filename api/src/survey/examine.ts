@@ -1,38 +1,34 @@
 /**
- * The doctor's part of a survey: collects a report from every node. Each report names the other nodes of its cluster and its peers,
- * also those whose API address a status cannot know. A `Visitor` sends the requests, and a `Visit` is one node's report.
+ * The last stage of a walk for the doctor: collects a report from every node. A status leaves out a node whose API address it would
+ * have to guess, or that only another site's link confirms. A report names those too, so the walk follows the reports.
  */
 import { authorityOf, type NodeAddresses, type NodeReport, onHostOf } from '../doctor/report.ts';
+import type { Cluster } from '../failover.ts';
 import type { NodeHealth } from '../node-health.ts';
-import { type Obstacle, OTHER_CLUSTER, obstacle, tokenFor, UNCONFIRMED, UNVERIFIED } from './token-rule.ts';
+import type { Examination, Site, Visit } from './survey.ts';
+import {
+  type Obstacle,
+  OTHER_CLUSTER,
+  obstacle,
+  type Tokens,
+  tokenFor,
+  UNCONFIRMED,
+  UNVERIFIED,
+} from './token-rule.ts';
 
-/** `aheadMs` bounds how far the node's clock is ahead of the local clock. */
-export type Visit = { readonly report: NodeReport; readonly aheadMs: readonly [min: number, max: number] };
-
-export interface Visitor {
-  isVerified(address: string): boolean;
+/** How the doctor reaches the nodes. */
+export type Examiner = {
+  /** The report of the node that was asked. */
+  readonly first: Visit;
+  /** API addresses from the operator. */
+  readonly addresses: readonly string[];
+  readonly onCallToken: string;
   /** Reads sys/health without a token, but verifies the certificate. */
   health(address: string): Promise<NodeHealth | Obstacle>;
   report(address: string, token: string): Promise<Visit | Obstacle>;
-}
-
-export type ExamineOptions = {
-  readonly token: string;
-  readonly onCallToken: string;
-  /** API addresses from the operator. */
-  readonly addresses: readonly string[];
 };
 
-export type MissingNode = Obstacle & { readonly node: string; readonly cluster_name: string };
-
-export type Examination = {
-  readonly visits: readonly (Visit & { readonly node: string })[];
-  readonly missing: readonly MissingNode[];
-  /** What the visitor finds at `public_addr`. */
-  readonly publicHealth: NodeHealth | Obstacle | undefined;
-};
-
-type Target = { readonly address: string; readonly cluster_name: string; readonly isConfirmed: boolean };
+type Target = Cluster & { readonly isConfirmed: boolean };
 
 /**
  * Each round follows the addresses that the last one found. The longest path leads from a standby node of one secondary, via the
@@ -45,58 +41,69 @@ const OTHER_NODE = obstacle(
   'Pass its own API address with -nodes.',
 );
 
-/**
- * Starts from the report `first`, and returns the reports of all nodes that it can reach, with the reason for each one that it
- * cannot.
- */
+/** Collects the reports of all nodes that it can reach. `sites` says which clusters have left the replication set. */
 export async function examineNodes(
-  first: Visit,
-  visitor: Visitor,
-  options: ExamineOptions,
+  sites: readonly Site[],
+  examiner: Examiner,
+  tokens: Tokens,
+  isVerified: (address: string) => boolean,
 ): Promise<Examination> {
-  const visits = [first];
+  const visits = [examiner.first];
   const reports = () => visits.map(({ report }) => report);
   const obstacles = new Map<string, Obstacle | undefined>();
-  const { public_addr, cluster_id: issuer, token_is_portable: isPortable } = first.report;
-  const tokens = { own: options.token, isPortable, issuer, onCall: options.onCallToken };
-  const readPublic = () => (visitor.isVerified(public_addr) ? visitor.health(public_addr) : UNVERIFIED);
+  const { public_addr } = examiner.first.report;
+  const readPublic = () => (isVerified(public_addr) ? examiner.health(public_addr) : UNVERIFIED);
   const publicHealth = public_addr === '' ? undefined : await readPublic();
 
-  const visit = async ({ address, isConfirmed }: Target): Promise<Obstacle | undefined> => {
-    const clusterIds = reports().flatMap((report) =>
-      [report, ...report.peers].map(({ cluster_id }) => cluster_id),
-    );
-    const health = () => visitor.health(address);
+  const visit = async ({ api_address: address, cluster_id, isConfirmed }: Target) => {
     const token = await tokenFor(
-      { isConfirmed, isVerified: visitor.isVerified(address), clusterIds, health },
+      {
+        isConfirmed,
+        hasLeft: sites.some(
+          (site) => site.state === 'left' && cluster_id !== '' && site.cluster_id === cluster_id,
+        ),
+        isVerified: isVerified(address),
+        clusterIds: reports().flatMap((report) => [report, ...report.peers].map((one) => one.cluster_id)),
+        health: () => examiner.health(address),
+      },
       tokens,
     );
-    const found = typeof token === 'string' ? await visitor.report(address, token) : token;
-    if ('problem' in found) return found;
-    if (!hasReport(reports(), found.report.cluster_id, found.report)) visits.push(found);
-    return undefined;
+    const found = typeof token === 'string' ? await examiner.report(address, token) : token;
+    obstacles.set(address, 'problem' in found ? found : undefined);
+    if ('report' in found && !hasReport(reports(), found.report.cluster_id, found.report)) visits.push(found);
   };
 
-  const given = options.addresses.map((address) => ({ address, cluster_name: '', isConfirmed: true }));
+  const given = examiner.addresses.map((api_address) => ({
+    api_address,
+    cluster_name: '',
+    cluster_id: '',
+    isConfirmed: true,
+  }));
+  // The last round may have identified the cluster of a node, or confirmed its address.
+  const isDue = ({ api_address: address }: Target) =>
+    !obstacles.has(address) || [OTHER_CLUSTER, UNCONFIRMED].some((one) => one === obstacles.get(address));
   for (let round = 0, known = 0; round < ROUNDS_MAX && known < visits.length; round++) {
     known = visits.length;
-    // The last round may have identified the cluster of a node, or confirmed its address.
-    const due = distinct([...targetsOf(reports()), ...given]).filter(
-      ({ address }) =>
-        !obstacles.has(address) || [OTHER_CLUSTER, UNCONFIRMED].some((one) => one === obstacles.get(address)),
+    await Promise.all(
+      distinct([...targetsOf(reports()), ...given])
+        .filter(isDue)
+        .map(visit),
     );
-    await Promise.all(due.map(async (target) => obstacles.set(target.address, await visit(target))));
   }
 
-  const unvisited = [...given.filter(({ address }) => obstacles.get(address)), ...targetsOf(reports())];
+  const unvisited = [
+    ...given.filter(({ api_address }) => obstacles.get(api_address)),
+    ...targetsOf(reports()),
+  ];
   return {
     visits: visits
       .map((one) => ({ ...one, node: authorityOf(addressOf(one.report, one.report)) }))
       .toSorted((one, other) => orderOf(one).localeCompare(orderOf(other))),
-    missing: distinct(unvisited).map(({ address, cluster_name }) => ({
-      node: authorityOf(address),
+    missing: distinct(unvisited).map(({ api_address, cluster_name, cluster_id }) => ({
+      node: authorityOf(api_address),
       cluster_name,
-      ...(obstacles.get(address) ?? OTHER_NODE),
+      cluster_id,
+      ...(obstacles.get(api_address) ?? OTHER_NODE),
     })),
     publicHealth,
   };
@@ -104,9 +111,9 @@ export async function examineNodes(
 
 /** Returns each address once. It counts as confirmed if any source has confirmed it. */
 function distinct(targets: readonly Target[]): readonly Target[] {
-  const confirmed = new Set(targets.filter(({ isConfirmed }) => isConfirmed).map(({ address }) => address));
-  const last = new Map(targets.map((target) => [target.address, target]));
-  return [...last.values()].map((target) => ({ ...target, isConfirmed: confirmed.has(target.address) }));
+  return [...Map.groupBy(targets, ({ api_address }) => api_address).values()].map((same) =>
+    same.reduce((one, later) => ({ ...later, isConfirmed: one.isConfirmed || later.isConfirmed })),
+  );
 }
 
 function orderOf({ report, node }: Examination['visits'][number]): string {
@@ -122,21 +129,16 @@ function targetsOf(reports: readonly NodeReport[]): readonly Target[] {
   const members = reports.flatMap((report) =>
     report.nodes
       .filter((node) => !hasReport(reports, report.cluster_id, node))
-      .map((node) => ({
-        address: addressOf(node, report),
-        cluster_name: report.cluster_name,
-        isConfirmed: true,
-      })),
+      .map((node) => ({ ...report, api_address: addressOf(node, report), isConfirmed: true })),
   );
   const peerTargets = reports
     .flatMap(({ peers }) => peers)
     .filter((peer) => !reports.some(({ cluster_id }) => cluster_id === peer.cluster_id))
-    .flatMap(({ api_address, cluster_addresses, cluster_name, authenticated }) =>
-      [
-        api_address,
-        ...(cluster_addresses.length > 1 ? cluster_addresses : []).map((at) => onHostOf(at, api_address)),
-      ].map((address) => ({ address, cluster_name, isConfirmed: authenticated })),
-    );
+    .flatMap((peer) => {
+      const hosts = peer.cluster_addresses.length > 1 ? peer.cluster_addresses : [];
+      const addresses = [peer.api_address, ...hosts.map((at) => onHostOf(at, peer.api_address))];
+      return addresses.map((api_address) => ({ ...peer, api_address, isConfirmed: peer.authenticated }));
+    });
   return [...members, ...peerTargets];
 }
 

@@ -1,8 +1,11 @@
 /** What a walk of the deployment has found. The status, the doctor and the Web UI are views of it. */
 import type { BackupRow } from '../backup.ts';
+import type { NodeReport } from '../doctor/report.ts';
 import type { AnyStatus } from '../dr-status.ts';
 import type { Cluster, ObservedCluster } from '../failover.ts';
 import { isUp, type NodeHealth } from '../node-health.ts';
+import { primariesIn } from '../who-serves.ts';
+import type { Obstacle } from './token-rule.ts';
 
 /** One cluster of the deployment, with its nodes and its DR status. */
 export type Site = Cluster & {
@@ -48,24 +51,37 @@ export type PrimaryFacts = {
   readonly tokenRole?: string | undefined;
 };
 
-export type Survey = PrimaryFacts & {
-  readonly now: number;
-  /** The address that the operator gave. It may be that of a load balancer. */
-  readonly asked: NodeHealth;
-  /** The cluster requires a valid token for its status, and got none. */
-  readonly isDenied: boolean;
-  /** The client has refused its certificate as expired. */
-  readonly isExpired?: boolean;
-  /** False in a browser, which may not send requests to another site. */
-  readonly readsOtherSites: boolean;
-  readonly sites: readonly Site[];
+/** One node's report to the doctor. `aheadMs` bounds how far its clock is ahead of the local clock. */
+export type Visit = { readonly report: NodeReport; readonly aheadMs: readonly [min: number, max: number] };
+
+export type MissingNode = Obstacle & Omit<Cluster, 'api_address'> & { readonly node: string };
+
+/** The reports of all nodes, and the reason for each one that gave none. `node` is the `host:port` of its API. */
+export type Examination = {
+  readonly visits: readonly (Visit & { readonly node: string })[];
+  readonly missing: readonly MissingNode[];
+  /** What this machine finds at `public_addr`. */
+  readonly publicHealth?: NodeHealth | Obstacle | undefined;
 };
+
+/** A walk for the doctor has an `Examination` in place of the `PrimaryFacts`. */
+export type Survey = PrimaryFacts &
+  Partial<Examination> & {
+    readonly now: number;
+    /** The address that the operator gave. It may be that of a load balancer. */
+    readonly asked: NodeHealth;
+    /** The cluster requires a valid token for its status, and got none. */
+    readonly isDenied: boolean;
+    /** The client has refused its certificate as expired. */
+    readonly isExpired?: boolean;
+    /** False in a browser, which may not send requests to another site. */
+    readonly readsOtherSites: boolean;
+    readonly sites: readonly Site[];
+  };
 
 /** Returns the site that serves clients. If several do, the one that was promoted last. */
 export function servingSite(sites: readonly Site[]): Site | undefined {
-  return sites
-    .filter(({ state }) => state === 'serving')
-    .toSorted((one, other) => other.epoch - one.epoch)[0];
+  return primariesIn(sites)[0];
 }
 
 export function clusterLabel({ cluster_name, api_address }: Cluster): string {

@@ -10,14 +10,16 @@ export type Tokens = {
   readonly own: string;
   /** Whether every cluster of the replication set accepts `own`. Otherwise only the cluster `issuer` may get it. */
   readonly isPortable: boolean;
-  readonly issuer?: string;
+  readonly issuer: string | undefined;
   /** For the other clusters, if `own` is not portable. */
-  readonly onCall?: string;
+  readonly onCall: string | undefined;
 };
 
 export type Recipient = {
   /** The operator, a replication link or the list of a cluster's nodes has named its address. A cache or a peer list does not count. */
   readonly isConfirmed: boolean;
+  /** Its cluster has left the replication set, whatever a link still says. */
+  readonly hasLeft: boolean;
   /** The connection would be verified, or stay on this machine. */
   readonly isVerified: boolean;
   /** The clusters to which it may belong. */
@@ -29,6 +31,7 @@ export type Recipient = {
 /** The remedy for a node whose API address could not be found. */
 const PASS_NODES = 'Pass its API address with -nodes, or run the doctor on that node.';
 
+const LEFT = obstacle('The node is outside this replication set, so no token was sent.', 'Read its status.');
 export const UNCONFIRMED = obstacle(
   'No replication link has confirmed this address, so no token was sent.',
   `Start and unseal that cluster. ${PASS_NODES}`,
@@ -50,8 +53,14 @@ const LOCAL_TOKEN = obstacle(
   'Use the on-call token, or add -on-call-token.',
 );
 
+/** Whether every cluster of the replication set accepts a token. Only an orphan batch token is valid on a DR secondary. */
+export function isPortable(token: { readonly type: string; readonly orphan: boolean } | undefined): boolean {
+  return token?.type === 'batch' && token.orphan;
+}
+
 /** Returns the token that `recipient` may get, or why it gets none. */
 export async function tokenFor(recipient: Recipient, tokens: Tokens): Promise<string | Obstacle> {
+  if (recipient.hasLeft) return LEFT;
   if (!recipient.isConfirmed) return UNCONFIRMED;
   if (!recipient.isVerified) return UNVERIFIED;
   const health = await recipient.health();

@@ -9,6 +9,7 @@ import type { Topology, TopologyCluster } from '../history.ts';
 import { apiAddressesOf, isUp, type NodeHealth, nodeHealthOf } from '../node-health.ts';
 import { onCallRoleOf } from '../operator-policies.ts';
 import { isOtherSet, observedClusterOf, withSighting } from '../who-serves.ts';
+import { type Examiner, examineNodes } from './examine.ts';
 import {
   addressOf,
   awaitsStrandedCount,
@@ -20,7 +21,7 @@ import {
   type Survey,
   servingSite,
 } from './survey.ts';
-import { tokenFor } from './token-rule.ts';
+import { isPortable, type Tokens, tokenFor } from './token-rule.ts';
 
 /** The `data` of a GET below /v1/. Undefined after a refusal, or without a timely response. */
 export type Read = <T>(path: string, query?: Readonly<Record<string, string>>) => Promise<T | undefined>;
@@ -32,9 +33,15 @@ export type Network = {
   isVerified(address: string): boolean;
   health(address: string): Promise<NodeHealth>;
   at(address: string, token: string): Read;
+  /** Only for the doctor. */
+  readonly examiner?: Examiner | undefined;
 };
 
-export type KnownSite = Cluster & { readonly nodes?: readonly string[] };
+/** A site as an earlier run found it, with the API addresses of its nodes and the ID of its replication set. */
+export type KnownSite = Cluster & {
+  readonly nodes?: readonly string[];
+  readonly set_id?: string | undefined;
+};
 
 /** The inputs of `surveyDeployment`: the health and DR status of the node that was asked, and the means to read more. */
 export type Sources = Pick<Survey, 'now' | 'isDenied'> & {
@@ -64,16 +71,12 @@ const STATE_OF_ROLE = {
   disabled: 'left',
 } as const;
 
-/** Returns the sites, and what only the primary knows: its backups, the lost writes and the expiry of the on-call token. */
+/**
+ * Returns the sites, and what only the primary knows: its backups, the lost writes and the expiry of the on-call token. For the
+ * doctor it returns the report of every node instead.
+ */
 export async function surveyDeployment(sources: Sources): Promise<Survey> {
-  const { now, isDenied, network } = sources;
-  const { asked, sites, readPrimary } = await walkSites(sources);
-  return { now, asked, isDenied, readsOtherSites: network !== undefined, sites, ...(await readPrimary()) };
-}
-
-/** Returns the sites. `readPrimary` continues with audited reads on the one that serves. */
-export async function walkSites(sources: Sources) {
-  const { status, read, network } = sources;
+  const { now, isDenied, status, read, network } = sources;
   const logsIn = status?.mode === 'disabled' || status?.role === 'primary';
   // The status command spends no use of a token. A batch token has no use limit.
   const mayHaveUseLimit = network?.hasBatchToken === false;
@@ -85,9 +88,17 @@ export async function walkSites(sources: Sources) {
     // Without replication the status is Vault's, and has no checks.
     status?.mode === 'disabled' ? read<Readiness>(`${DR}/verdict`) : undefined,
   ]);
-  const isPortable = network?.hasBatchToken === true && (!logsIn || token?.orphan === true);
+  const { first, onCallToken } = network?.examiner ?? {};
+  const tokens: Tokens = {
+    own: network?.token ?? '',
+    // Only a report says so outright. A cluster without logins accepts no batch token but a portable one.
+    isPortable:
+      first?.report.token_is_portable ?? (logsIn ? isPortable(token) : network?.hasBatchToken === true),
+    issuer: first?.report.cluster_id,
+    onCall: onCallToken,
+  };
   const readerOf = async (site: Site) =>
-    site.isAsked ? read : network && remoteReader(site, network, status, isPortable);
+    site.isAsked ? read : network && remoteReader(site, network, status, tokens);
 
   const visit = async (candidate: SiteCandidate): Promise<Site> => {
     const listed = topology?.find(
@@ -105,14 +116,15 @@ export async function walkSites(sources: Sources) {
     return withStatus(isLonger ? { ...site, nodes, hasAllNodes: true } : site, theirs);
   };
   const sites = await Promise.all(siteCandidates(who, asked, sources).map(visit));
-  const readPrimary = async (): Promise<PrimaryFacts> => {
-    const primary = servingSite(sites);
-    // The topology has the nodes' health only for a token without a use limit.
-    const mayRead = !mayHaveUseLimit || topology?.some(({ health }) => health !== undefined);
-    const reader = mayRead && primary?.status && (await readerOf(primary));
-    return primary && reader ? primaryFacts(primary, reader, token) : {};
-  };
-  return { asked, sites, readPrimary };
+  const survey = { now, asked, isDenied, readsOtherSites: network !== undefined, sites };
+  if (network?.examiner)
+    return { ...survey, ...(await examineNodes(sites, network.examiner, tokens, network.isVerified)) };
+
+  const primary = servingSite(sites);
+  // The topology has the nodes' health only for a token without a use limit.
+  const mayRead = !mayHaveUseLimit || topology?.some(({ health }) => health !== undefined);
+  const reader = mayRead && primary?.status && (await readerOf(primary));
+  return primary && reader ? { ...survey, ...(await primaryFacts(primary, reader, token)) } : survey;
 }
 
 /** Whether `path` is one of the DR status endpoints. These are not audited, and only a hardened listener asks for a token. */
@@ -241,8 +253,8 @@ async function siteOf(
     .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
   const hasAllNodes = all.length > 0 && nodes.length === all.length;
   const representative = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
-  const hasLeft =
-    candidate.state === 'left' || (!isAsked && isOtherSet(representative?.set_id, status?.cluster_id));
+  const setId = status?.cluster_id ?? candidate.set_id;
+  const hasLeft = candidate.state === 'left' || (!isAsked && isOtherSet(representative?.set_id, setId));
   // The topology also counts a DR secondary that only the replication link reaches.
   const reportedState = candidate.serves ? candidate.state : (listed?.state ?? candidate.state);
   return {
@@ -283,7 +295,7 @@ async function remoteReader(
   site: Site,
   network: Network,
   status: AnyStatus | undefined,
-  isPortable: boolean,
+  tokens: Tokens,
 ): Promise<Read> {
   const address = addressOf(site);
   // A revoked secondary and a replaced primary are no longer trusted with a token.
@@ -292,11 +304,12 @@ async function remoteReader(
   const token = await tokenFor(
     {
       isConfirmed: (links ?? []).some(({ api_address }) => api_address === address),
+      hasLeft: site.state === 'left',
       isVerified: network.isVerified(address),
       clusterIds: [site.cluster_id],
       health: async () => site.nodes.find((node) => node.api_address === address) ?? nodeHealthOf(address),
     },
-    { own: network.token, isPortable },
+    tokens,
   );
   return network.at(address, typeof token === 'string' ? token : '');
 }
@@ -311,7 +324,7 @@ async function primaryFacts(site: Site, read: Read, own: Token | undefined): Pro
     hasStrandedWrites(site) || awaitsStrandedCount(site) ? readLostWork(read) : undefined,
   ]);
   const tokenRole = onCallRoleOf(token?.policies ?? []);
-  const expires = tokenRole && token?.orphan && token.type === 'batch' && token.expire_time;
+  const expires = tokenRole && isPortable(token) && token?.expire_time;
   return {
     backups: backups?.backups,
     lost,

@@ -5,9 +5,12 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { NODES } from '@holdfast/api/checks';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
+import type { AnyStatus } from '@holdfast/api/dr-status';
 import { nodeHealthOf } from '@holdfast/api/node-health';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
-import { examineNodes, type Visitor } from '@holdfast/api/survey/examine';
+import { summarize } from '@holdfast/api/summary/summarize';
+import type { Examiner } from '@holdfast/api/survey/examine';
+import { type Read, surveyDeployment } from '@holdfast/api/survey/walk';
 import type { Destination } from '@holdfast/core/backup/deps';
 import { scheduleCheck } from '@holdfast/core/backup/doctor-checks';
 import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
@@ -175,6 +178,31 @@ test('the doctor checks every node of both sites', async (t) => {
   for (const node of b.nodes) if (node.state === 'sealed') await b.unseal(node);
   await replicated();
 
+  const healthOf = (address: string) =>
+    health(address).then(({ status, json }) => nodeHealthOf(address, status, JSON.stringify(json)));
+  const readerAt =
+    (address: string, token: string): Read =>
+    async (path) => {
+      const { json }: AnyJson = await a.settle(a.ask(nodeAt(address), 'read', path, {}, token));
+      return json.data;
+    };
+  const survey = async (at: string, token: string, examiner?: Examiner) =>
+    surveyDeployment({
+      now: env.clock.now(),
+      isDenied: false,
+      asked: healthOf(at),
+      status: await readerAt(at, token)<AnyStatus>(`${DR}/status`),
+      read: readerAt(at, token),
+      network: {
+        token,
+        hasBatchToken: token.startsWith('hvb.'),
+        isVerified: () => true,
+        health: healthOf,
+        at: readerAt,
+        examiner,
+      },
+    });
+
   /** The findings as lines, except those of readiness: these clusters have had no drill. */
   const doctor = async (
     planted: typeof faults = {},
@@ -182,12 +210,11 @@ test('the doctor checks every node of both sites', async (t) => {
   ) => {
     faults = planted;
     gotToken.clear();
-    const visitor: Visitor = {
-      isVerified: () => true,
+    const reach: Pick<Examiner, 'health' | 'report'> = {
       health: async (address) =>
         faults[nodeAt(address).name]?.isDown
           ? { problem: NODES.unknown('down', 'Start it.') }
-          : health(address).then(({ status, json }) => nodeHealthOf(address, status, JSON.stringify(json))),
+          : healthOf(address),
       async report(address, sent) {
         const node = nodeAt(address);
         if (sent === token) gotToken.add(node.name);
@@ -204,11 +231,9 @@ test('the doctor checks every node of both sites', async (t) => {
         return { report: Object(json['data']), aheadMs: [aheadMs, aheadMs + 1000] };
       },
     };
-    const first = await visitor.report(at, token);
+    const first = await reach.report(at, token);
     assert.ok('report' in first);
-    const report = assessDeployment(
-      await examineNodes(first, visitor, { token, onCallToken, addresses: [] }),
-    );
+    const report = assessDeployment(await survey(at, token, { ...reach, first, onCallToken, addresses: [] }));
     faults = {};
     for (const { remedy } of report.findings) assert.notEqual(remedy, '');
     const lines = report.findings
@@ -378,5 +403,25 @@ test('the doctor checks every node of both sites', async (t) => {
     await replicated();
     await doctor();
     assert.deepEqual([...gotToken].sort(), ['a1', 'a2', 'a3']);
+  });
+
+  await t.test('a secondary that has left gets no token, and nobody is told to start it', async () => {
+    network.heal(`${a.active()?.name}.test:8201`, `${b.active()?.name}.test:8201`);
+    const { token } = (await write(a, `${DR}/primary/secondary-token`, { id: 'again' })).wrap_info;
+    await write(b, `${DR}/secondary/update-primary`, { token }, onCall);
+    await write(a, 'sys/policies/acl/leave', { policy: `path "${DR}/*" { capabilities = ["update"] }` });
+    const mayLeave = await tokenWith({ policies: ['leave'] });
+    await replicated();
+    await write(b, `${DR}/secondary/disable`, {}, mayLeave);
+    await replicated();
+    const { findings } = await doctor();
+    assert.deepEqual([...gotToken].sort(), ['a1', 'a2', 'a3']);
+    assert.doesNotMatch(JSON.stringify(findings), /Start/);
+    assert.match(findings[0]?.remedy ?? '', /has left this replication set.* Revoke it on/);
+    const there = b.active()?.name ?? assert.fail();
+    const { problems } = summarize(await survey(there, onCall));
+    assert.match(problems.find(({ code }) => code === 'copy')?.text ?? '', /has left its replication set/);
+    const plan = await readerAt(there, onCall)<{ summary: string }>(`${DR}/follow`);
+    assert.match(plan?.summary ?? '', /revoke it on the primary.* new activation token/);
   });
 });

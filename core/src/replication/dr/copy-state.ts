@@ -168,6 +168,11 @@ export class CopyState {
     return this.#shares(({ destinations }) => destinations.includes(id));
   }
 
+  /** Whether this cluster is a copy because it has left its replication set. */
+  hasLeft(): boolean {
+    return this.extent() === 'cluster' && this.runsHooks();
+  }
+
   runsHooks(): boolean {
     return !this.#shares(({ hasLeft }) => !hasLeft);
   }

@@ -46,6 +46,7 @@ export function storageFields(core: Core): Json {
   const { database } = core.ha;
   const store = member?.status();
   const isDamaged = store?.state === 'damaged' || (!sealed && !standby && integrity.isDamaged);
+  const copy = copyExtent(core);
   return {
     ...(member?.isStale() && { storage_problem: STALE_STORE, storage_problem_code: 'stale' }),
     ...(database.isUnreachable() && {
@@ -54,7 +55,8 @@ export function storageFields(core: Core): Json {
     }),
     ...(isDamaged && { storage_damaged: true }),
     ...(core.config.isIsolatedCopy && { isolated_copy: true }),
-    ...(copyExtent(core) && { copy: copyExtent(core) }),
+    ...(copy && { copy }),
+    ...(copy && core.replication.copyState.hasLeft() && { left_replication_set: true }),
   };
 }
 

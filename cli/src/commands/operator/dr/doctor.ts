@@ -3,8 +3,10 @@
  * checked in stages called hops, such as DNS, route and TLS.
  */
 
+import { assessDeployment } from '@holdfast/api/doctor/assess';
 import type { Generated } from '@holdfast/api/doctor/files';
 import { certificatesPem } from '@holdfast/api/pem';
+import { addressOf, type Site, servingSite } from '@holdfast/api/survey/survey';
 import type { Client } from '../../../client/client.ts';
 import { DR_STATUS, drStatusIn } from '../../../client/dr-status.ts';
 import { ApiError } from '../../../client/errors.ts';
@@ -16,7 +18,7 @@ import { flags } from '../../../flags/flag.ts';
 import { keyValues } from '../../../input/key-values.ts';
 import { mapOf, parseTree, type Tree, type TreeMap, textOf } from '../../../output/tree.ts';
 import { givenDeployment, orRefused, outFlag } from '../deploy/given.ts';
-import { checkDeployment } from './doctor/deployment.ts';
+import { examineDeployment, type Options } from './doctor/deployment.ts';
 import { deploymentText } from './doctor/print.ts';
 import { toPlain } from './responses.ts';
 import { printResponse, rowsOf, rowsTable } from './rows.ts';
@@ -117,7 +119,7 @@ Usage: {program} operator dr doctor [options] [ADDRESS] [K=V...]
     const response =
       fields.size > 0
         ? client.write(DOCTOR, fields)
-        : diagnoseAll(call, client, { addresses, onCallToken, generated });
+        : diagnoseAll(call, client, { addresses, onCallToken }, generated);
     const explained = response.catch((error: unknown) => explainDenial(client, call.program, error));
     const report = await printResponse(call, FAILURE, explained, wholeText);
     const [verdict, state] = [report.get('verdict'), mapOf(report.get('deployment')).get('state') ?? 'go'];
@@ -160,22 +162,24 @@ async function generatedOf(file: string, out: string): Promise<Generated | undef
 async function diagnoseAll(
   call: BaseCall,
   client: Client,
-  options: Parameters<typeof checkDeployment>[2],
+  options: Options,
+  generated: Generated | undefined,
 ): Promise<Secret | undefined> {
   const connection = await ownConnection(client).catch((error: unknown) => {
     if (error instanceof ApiError && error.body.includes('"code":"no-target"')) return error;
     throw error;
   });
-  const found = await checkDeployment(call, client.forPreflight(), options);
-  if (found === undefined && options.generated !== undefined)
+  const survey = await examineDeployment(call, client, options);
+  if (survey.role === 'none' && generated !== undefined)
     throw new Failure(2, 'This server is not in a DR pair, so it cannot be compared with the description.');
-  const deployment = parseTree(JSON.stringify(found?.report ?? null));
+  const report = assessDeployment(survey, generated);
+  const deployment = parseTree(JSON.stringify(report));
   if (!(connection instanceof ApiError))
-    return found && connection?.data
+    return survey.role !== 'none' && connection?.data
       ? { ...connection, data: new Map(connection.data).set('deployment', deployment) }
       : connection;
-  if (!found?.isPrimary) throw withoutPrimary(connection, found?.serving);
-  const { state, summary } = found.report;
+  if (survey.role !== 'primary') throw withoutPrimary(connection, servingSite(survey.sites));
+  const { state, summary } = report;
   const data = {
     verdict: state === 'unknown' ? 'warn' : state,
     summary,
@@ -186,7 +190,8 @@ async function diagnoseAll(
   return { ...EMPTY_SECRET, data: new Map<string, Tree>(Object.entries(data)) };
 }
 
-function withoutPrimary({ message }: ApiError, primary = 'PRIMARY_ADDRESS'): Failure {
+function withoutPrimary({ message }: ApiError, serving: Site | undefined): Failure {
+  const primary = serving ? addressOf(serving) : 'PRIMARY_ADDRESS';
   const advice = `This cluster follows no primary. Repeat the command with one of these:
   -address=${primary} checks the deployment from the primary.
   ${primary} ca_cert=@ca.pem checks the connection from this cluster to the primary.`;

@@ -18,27 +18,38 @@ import { isSealedError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { Failure, RequestError } from '../../../failure.ts';
 import { table } from '../../../output/table.ts';
-import { anonymousAt, responseOf } from './other-nodes.ts';
+import { anonymousAt, healthOrDown, responseOf } from './other-nodes.ts';
 import { requestDr } from './responses.ts';
 
 /** The timeout of each query. It equals the server's own wait for its peers, so that a failover waits for both at once. */
 const RESPONSE_MS_MAX = 2000;
 
 /** Adds `clusters` to the cache for the address of `client`. */
-function cacheClusters(call: BaseCall, client: Client, clusters: readonly Cluster[]): void {
+function cacheClusters(
+  call: BaseCall,
+  client: Client,
+  clusters: readonly Cluster[],
+  set_id: string | undefined,
+): void {
   const named = clusters.filter(({ cluster_name, api_address }) => cluster_name !== '' && api_address !== '');
   if (named.length === 0) return;
   const all = new Map(cachedSites(call, client).map((known) => [known.cluster_name, known]));
   for (const cluster of named)
-    all.set(cluster.cluster_name, { ...all.get(cluster.cluster_name), ...clusterOf(cluster) });
+    all.set(cluster.cluster_name, { ...all.get(cluster.cluster_name), ...clusterOf(cluster), set_id });
   writeCache(call.host, fileOf(call, client.addressText), JSON.stringify([...all.values()]));
 }
 
 /** Caches the sites, also under the address of each node, because the next command may query another one. */
-export function cacheSites(call: BaseCall, client: Client, sites: readonly Site[]): void {
+export function cacheSites(
+  call: BaseCall,
+  client: Client,
+  sites: readonly Site[],
+  set_id: string | undefined,
+): void {
   if (sites.some(({ cluster_id }) => cluster_id === '')) return;
   const known = sites.map((site) => ({
     ...clusterOf(site),
+    set_id,
     nodes: site.hasAllNodes ? site.nodes.map(({ api_address }) => api_address) : [],
   }));
   for (const address of new Set([client.addressText, ...known.flatMap(({ nodes }) => nodes)]))
@@ -52,10 +63,13 @@ export function cacheSites(call: BaseCall, client: Client, sites: readonly Site[
 export async function findWhoServes(call: BaseCall, client: Client): Promise<WhoServes> {
   try {
     const { clusters } = await requestDr<WhoServes>(client, 'serving');
-    cacheClusters(call, client, clusters);
+    const own = await healthOrDown(client.forPreflight(), client.addressText);
+    // A sealed node does not name its replication set.
+    const setId = own.set_id ?? cachedSites(call, client)[0]?.set_id;
+    cacheClusters(call, client, clusters, setId);
     return whoServes(
       await Promise.all(
-        clusters.map((seen) => (seen.state === 'unreachable' ? observe(client, seen) : seen)),
+        clusters.map((seen) => (seen.state === 'unreachable' ? observe(client, seen, setId) : seen)),
       ),
     );
   } catch (error) {
@@ -130,13 +144,13 @@ async function queryKnown(call: BaseCall, client: Client): Promise<WhoServes | u
 async function observeAnyNode(client: Client, site: KnownSite): Promise<ObservedCluster> {
   const others = (site.nodes ?? []).filter((address) => address !== site.api_address);
   const all = await Promise.all([
-    observe(client, site),
-    ...others.map((api_address) => observe(client, { ...site, api_address })),
+    observe(client, site, site.set_id),
+    ...others.map((api_address) => observe(client, { ...site, api_address }, site.set_id)),
   ]);
   return all.find(({ state }) => state !== 'unreachable' && state !== 'sealed') ?? all[0];
 }
 
-function observe(client: Client, cluster: Cluster, setId = ''): Promise<ObservedCluster> {
+function observe(client: Client, cluster: Cluster, setId: string | undefined): Promise<ObservedCluster> {
   const get = async (path: string) => {
     if (!/^https?:\/\//i.test(cluster.api_address)) throw new RequestError('no URL');
     return responseOf(anonymousAt(client, cluster.api_address, RESPONSE_MS_MAX), path);

@@ -5,6 +5,7 @@ import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
 import { ApiError } from '../../../client/errors.ts';
 import { tlsFiles } from '../../../client/tls-files.ts';
+import { RequestError } from '../../../failure.ts';
 
 /** Returns a client for `address` that sends no secret. It does not verify TLS, because another site may have another CA. */
 export function anonymousAt(client: Client, address: string, timeoutMs: number): Client {
@@ -43,4 +44,12 @@ export function responseOf(client: Client, path: string, query: Readonly<Record<
 export async function healthOf(client: Client, address: string): Promise<NodeHealth> {
   const { status, body } = await responseOf(client, 'health', { faults: 'true' });
   return nodeHealthOf(address, status, body);
+}
+
+/** Reads a node's health. Without a response, the node is down. */
+export function healthOrDown(client: Client, address: string): Promise<NodeHealth> {
+  return healthOf(client, address).catch((error: unknown) => {
+    if (error instanceof RequestError) return nodeHealthOf(address);
+    throw error;
+  });
 }

@@ -143,3 +143,24 @@ test('the error of a dead node lists its cluster as serving if another node has 
   assert.equal(await run(host, 'holdfast', ['operator', 'dr', 'status']), 2);
   assert.match(host.err(), new RegExp(`^a +serving +${live.address} .*^Health:`, 'ms'));
 });
+
+test('a primary that leads another replication set has left, also for a node that cannot reach it or is dead', async () => {
+  await using a = await fakeServer();
+  await using b = await fakeServer();
+  using home = mkdtempDisposableSync(join(tmpdir(), 'holdfast-status-'));
+  const dr = async (command: string) => {
+    const env = { VAULT_ADDR: b.address, VAULT_MAX_RETRIES: '0' };
+    const host = pretendedHost({ env, homeDirectory: home.path });
+    await run(host, 'holdfast', ['operator', 'dr', command]);
+    return host.out() + host.err();
+  };
+  const healthIn = (replication_dr_set_id: string, replication_dr_mode: string) =>
+    json({ sealed: false, replication_dr_mode, replication_dr_set_id });
+  cutOff(a, b);
+  b.answer(HEALTH, healthIn('set', 'secondary'));
+  a.answer(HEALTH, healthIn('other', 'primary'));
+  a.answer(`${DR}/status`, json({ data: { mode: 'primary', cluster_id: 'other' } }));
+  assert.match(await dr('serving'), /serves now, outside this replication set/);
+  for (const route of [`${DR}/status`, `${DR}/serving`, HEALTH]) b.answer(route, 'hang-up');
+  assert.match(await dr('status'), /serves now, outside this .*^Problem: +a has left this replication set/ms);
+});

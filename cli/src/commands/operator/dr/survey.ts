@@ -1,23 +1,18 @@
 /** Surveys a deployment from this machine, for the status and the doctor. Each request has a short deadline, and none is retried. */
 import type { AnyStatus } from '@holdfast/api/dr-status';
-import { type NodeHealth, nodeHealthOf } from '@holdfast/api/node-health';
-import type { Site, Survey } from '@holdfast/api/survey/survey';
-import {
-  isStatusPath,
-  type Read,
-  type Sources,
-  surveyDeployment,
-  walkSites,
-} from '@holdfast/api/survey/walk';
+import { nodeHealthOf } from '@holdfast/api/node-health';
+import type { Examiner } from '@holdfast/api/survey/examine';
+import type { Survey } from '@holdfast/api/survey/survey';
+import { isStatusPath, type Read, surveyDeployment } from '@holdfast/api/survey/walk';
 import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
-import { DR_STATUS, isStatusClosed } from '../../../client/dr-status.ts';
+import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError, isSealedError, TransportError } from '../../../client/errors.ts';
 import type { BaseCall } from '../../../command.ts';
 import { variable } from '../../../environment.ts';
 import { RequestError } from '../../../failure.ts';
 import { cachedSites, cacheSites } from './known-clusters.ts';
-import { anonymousAt, healthOf, isVerified } from './other-nodes.ts';
+import { anonymousAt, healthOrDown, isVerified } from './other-nodes.ts';
 import { toPlain } from './responses.ts';
 import { isBatchToken } from './secret-flag.ts';
 
@@ -32,25 +27,16 @@ function timeoutOr(call: BaseCall, client: Client, defaultMs: number): number {
   return variable(call.host.env, 'CLIENT_TIMEOUT') ? client.settings.transport.timeoutMs : defaultMs;
 }
 
-/** Surveys the whole deployment. `outcome` is the DR status that `client` has read, or the error that it got. */
+/**
+ * Surveys the whole deployment. `outcome` is the DR status that `given` has read, or the error that it got. With an `examiner`,
+ * every node is asked for its report.
+ */
 export async function readDeployment(
   call: BaseCall,
-  client: Client,
+  given: Client,
   outcome: AnyStatus | RequestError,
+  examiner?: Examiner,
 ): Promise<Survey> {
-  const sources = sourcesOf(call, client, outcome);
-  const survey = await surveyDeployment(sources);
-  if (sources.status && sources.status.mode !== 'disabled') cacheSites(call, client, survey.sites);
-  return { ...survey, isExpired: outcome instanceof TransportError && outcome.tls === 'expired' };
-}
-
-/** Surveys only the sites. There are none if the node gives no status. */
-export async function readSites(call: BaseCall, client: Client): Promise<readonly Site[]> {
-  const status = await readerOf(client)<AnyStatus>(DR_STATUS);
-  return status ? (await walkSites(sourcesOf(call, client, status))).sites : [];
-}
-
-function sourcesOf(call: BaseCall, given: Client, outcome: AnyStatus | RequestError): Sources {
   const { transport, token, list, address: own } = given.settings;
   const client = given.forPreflight().with({
     address: list?.current ?? own,
@@ -64,7 +50,7 @@ function sourcesOf(call: BaseCall, given: Client, outcome: AnyStatus | RequestEr
       : nodeHealthOf(address);
   const status = outcome instanceof RequestError ? undefined : outcome;
   const hasResponded = status !== undefined || outcome instanceof ApiError;
-  return {
+  const survey = await surveyDeployment({
     now: Date.now(),
     status,
     isDenied: isStatusClosed(outcome),
@@ -75,7 +61,7 @@ function sourcesOf(call: BaseCall, given: Client, outcome: AnyStatus | RequestEr
     network: {
       token,
       hasBatchToken: isBatchToken(token),
-      isVerified: (address) => isVerified(client, address),
+      isVerified: (address) => isVerified(client, address, examiner?.addresses),
       health,
       at: (address, token) =>
         isWeb(address)
@@ -88,11 +74,14 @@ function sourcesOf(call: BaseCall, given: Client, outcome: AnyStatus | RequestEr
               }),
             )
           : readNothing,
+      examiner,
     },
-  };
+  });
+  if (status && status.mode !== 'disabled') cacheSites(call, given, survey.sites, status.cluster_id);
+  return { ...survey, isExpired: outcome instanceof TransportError && outcome.tls === 'expired' };
 }
 
-function readerOf(client: Client): Read {
+export function readerOf(client: Client): Read {
   return async (path, query) => {
     // Without a token, other paths would only leave a denial in the audit log.
     if (client.settings.token === '' && !isStatusPath(path)) return undefined;
@@ -104,11 +93,4 @@ function readerOf(client: Client): Read {
       throw error;
     }
   };
-}
-
-function healthOrDown(client: Client, address: string): Promise<NodeHealth> {
-  return healthOf(client, address).catch((error: unknown) => {
-    if (error instanceof RequestError) return nodeHealthOf(address);
-    throw error;
-  });
 }

@@ -184,12 +184,13 @@ function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly
     ];
   return peers
     .filter(({ cluster_id }) => !liveSessions.some(({ clusterId }) => clusterId === cluster_id))
-    .map(({ cluster_name }) =>
-      READINESS.of('link').stop(
+    .map(({ cluster_name, cluster_id }) => ({
+      ...READINESS.of('link').stop(
         `The DR secondary ${cluster_name} is not connected.`,
         'Start and unseal its nodes, or repair the route from them.',
       ),
-    );
+      peer: cluster_id,
+    }));
 }
 
 async function readinessChecks(

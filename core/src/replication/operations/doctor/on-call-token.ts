@@ -10,10 +10,10 @@ import {
   ON_CALL_NEEDS,
   onCallRoleOf,
 } from '@holdfast/api/operator-policies';
+import { isPortable } from '@holdfast/api/survey/token-rule';
 import { utc } from '@holdfast/api/time';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
-import type { TokenEntry } from '../../../model/tokens/token.ts';
 import { isGranted } from '../../dr/operation-token.ts';
 
 const FAILOVER = {
@@ -25,14 +25,14 @@ const FAILOVER = {
 const PATHS_SHOWN_MAX = 4;
 const replace = (role: string) => `Have an administrator create a new token with the token role "${role}".`;
 
-/** Whether this is an orphan batch token. Only such a token is valid on a DR secondary. */
-export function isPortable({ type, parent }: TokenEntry): boolean {
-  return type === 'batch' && parent === '';
+/** Whether the caller's token also works on a DR secondary. A DR operation token, which has no `Caller`, does not. */
+export function hasPortableToken(caller: Caller | undefined): boolean {
+  return isPortable(caller && { type: caller.token.type, orphan: caller.token.parent === '' });
 }
 
 /** Checks the caller's own token as the on-call token. `caller` is undefined with a DR operation token. */
 export function ownTokenChecks(caller: Caller | undefined, now: number): readonly NodeCheck[] {
-  if (caller !== undefined && isPortable(caller.token)) return onCallTokenChecks(caller, now);
+  if (hasPortableToken(caller)) return onCallTokenChecks(caller, now);
   const reason = 'Your token is not an orphan batch token, so it cannot be the on-call token.';
   return [TOKEN.unknown(reason, 'Use the on-call token, or add -on-call-token.')];
 }
@@ -45,7 +45,7 @@ export function onCallTokenChecks(holder: Caller | undefined, now: number): read
     ];
   const { token, acl, policies } = holder;
   const role = onCallRoleOf(policies) ?? ON_CALL;
-  if (!isPortable(token)) {
+  if (!hasPortableToken(holder)) {
     const flaw = token.type === 'batch' ? 'has a parent' : 'is not a batch token';
     return [TOKEN.stop(`The token ${flaw}, so a DR secondary refuses it.`, replace(role))];
   }

@@ -25,8 +25,11 @@ export async function routeChecks(
   const isPrimary = dr.state.row().mode === 'primary';
   const checks = await Promise.all([
     ...siblings.map((address) => routeCheck(prober, address, false)),
-    ...peers.flatMap(({ cluster_addresses: all }) =>
-      all.map((address) => routeCheck(prober, address, isPrimary && all.length === 1)),
+    ...peers.flatMap(({ cluster_addresses: all, cluster_id: peer }) =>
+      all.map(async (address) => {
+        const check = await routeCheck(prober, address, isPrimary && all.length === 1);
+        return check.state === 'go' ? check : { ...check, peer };
+      }),
     ),
     primaryChecks(dr, prober),
   ]);
@@ -73,10 +76,6 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
     ])
     .find((hop) => hop?.state === 'stop');
   const reason = `The node reaches no active node of the primary, so it cannot replicate. ${cause?.reason ?? ''}`;
-  return [
-    NETWORK.stop(
-      reason.trim(),
-      cause?.remedy ?? 'Start the primary, or open its cluster ports to this node.',
-    ),
-  ];
+  const remedy = cause?.remedy ?? 'Start the primary, or open its cluster ports to this node.';
+  return [{ ...NETWORK.stop(reason.trim(), remedy), peer: row.link.primaryClusterId }];
 }

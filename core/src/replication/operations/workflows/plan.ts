@@ -54,6 +54,9 @@ export const NO_WITNESS =
 const WITHOUT_WITNESS =
   'This cluster cannot use the witness, so the primary must be stopped first. A failover with "without_witness" (-without-witness) suspends the write lease: repair the witness afterwards.';
 
+const ENROLL_AGAIN =
+  'If it has left one, revoke it on the primary. Then enable it as a DR secondary with a new activation token, which replaces its data.';
+
 const INTENTS: { readonly [workflow in Workflow]: (self: string, other: string) => string } = {
   failover: (self, other) => `${self} takes over from ${other}.`,
   switchover: (self, other) => `${self} takes over from ${other}, which then follows it.`,
@@ -162,7 +165,8 @@ function alreadyPrimary({ workflow, here: selfName, peers, writers, ledger }: Si
 /** The refusals that `force` does not override. */
 function refusalOf(situation: Situation): string | undefined {
   const { role, workflow, here: selfName, there: primaryName, linked } = situation;
-  if (role === 'disabled') return `${selfName} belongs to no replication set.`;
+  if (role === 'disabled')
+    return `${selfName} belongs to no replication set.${STEPS_OF[workflow].includes('join') ? ` ${ENROLL_AGAIN}` : ''}`;
   if (role === 'bootstrapping') return `${selfName} has not finished its initial sync.`;
   if (role === 'primary') return alreadyPrimary(situation);
   if (role === 'warm-standby') return refusalOfWarmStandby(situation);

@@ -1,86 +1,64 @@
 /**
- * Collects the reports of all nodes for `operator dr doctor`. It starts at the addressed node, and then visits the nodes that the
- * reports name. A visit is one request for a node's report, with the measured offset of its clock. Requests follow no redirect,
- * so a token is sent only to an address that was verified.
+ * Surveys the deployment for `operator dr doctor`, with a report from every node. A visit is one request for a node's report, with
+ * the measured offset of its clock. Requests follow no redirect, so a token is sent only to an address that was verified.
  */
 import { CERTIFICATES, TOKEN } from '@holdfast/api/checks';
-import { assessDeployment } from '@holdfast/api/doctor/assess';
-import type { Generated } from '@holdfast/api/doctor/files';
-import { authorityOf, type DeploymentReport, type NodeReport } from '@holdfast/api/doctor/report';
-import { type ExamineOptions, examineNodes, type Visit, type Visitor } from '@holdfast/api/survey/examine';
-import { addressOf, servingSite } from '@holdfast/api/survey/survey';
+import { authorityOf, type NodeReport } from '@holdfast/api/doctor/report';
+import type { AnyStatus } from '@holdfast/api/dr-status';
+import type { Examiner } from '@holdfast/api/survey/examine';
+import type { Examination, Survey, Visit } from '@holdfast/api/survey/survey';
 import { type Obstacle, obstacle } from '@holdfast/api/survey/token-rule';
 import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
+import { DR_STATUS } from '../../../../client/dr-status.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
 import { RequestError } from '../../../../failure.ts';
-import { healthOf, isVerified } from '../other-nodes.ts';
+import { healthOf } from '../other-nodes.ts';
 import { toPlain } from '../responses.ts';
-import { readSites } from '../survey.ts';
+import { readDeployment, readerOf } from '../survey.ts';
 
-type Options = Omit<ExamineOptions, 'token'> & { readonly generated: Generated | undefined };
+export type Options = Pick<Examiner, 'addresses' | 'onCallToken'>;
 
 const HEALTH_MS_MAX = 10_000;
 /** A node waits up to 5 s for each of DNS, route and TLS, and 10 s for a backup destination. */
 const REPORT_MS_MAX = 40_000;
 
-/**
- * Runs the doctor on every node. Undefined if the server has no DR peer. `isPrimary` is about the cluster of that server, and
- * `serving` is the primary's address.
- */
-export async function checkDeployment(
+/** Runs the doctor on every node. `role` is that of the cluster of the addressed node, if that gave a report. */
+export async function examineDeployment(
   call: BaseCall,
-  client: Client,
+  given: Client,
   options: Options,
-): Promise<
-  | { readonly report: DeploymentReport; readonly isPrimary: boolean; readonly serving?: string | undefined }
-  | undefined
-> {
+): Promise<Pick<Survey, 'sites' | keyof Examination> & { readonly role?: NodeReport['role'] }> {
+  const client = given.forPreflight().with({ followRedirects: false });
   const first = await visit(client, options);
   if ('problem' in first) {
-    const missing = [{ ...first, node: authorityOf(client.addressText), cluster_name: '' }];
-    return {
-      report: assessDeployment({ visits: [], missing, publicHealth: undefined }, [], options.generated),
-      isPrimary: false,
-    };
+    const node = authorityOf(client.addressText);
+    return { sites: [], missing: [{ ...first, node, cluster_name: '', cluster_id: '' }] };
   }
-  if (first.report.role === 'none') return undefined;
-  const [examination, sites] = await Promise.all([
-    examineNodes(first, visitorOf(client, options), { ...options, token: client.settings.token }),
-    // No node reports a former primary that has not rejoined.
-    readSites(call, client.with({ followRedirects: false })),
-  ]);
-  const primary = servingSite(sites);
-  return {
-    report: assessDeployment(examination, sites, options.generated),
-    isPrimary: first.report.role === 'primary',
-    serving: primary && addressOf(primary),
-  };
-}
-
-function visitorOf(client: Client, options: Options): Visitor {
-  const { transport } = client.settings;
+  const { role } = first.report;
+  if (role === 'none') return { sites: [], role };
   const at = (address: string, token: string, timeoutMs: number) =>
     client.with({
       address: parseAddress(address),
       token,
-      transport: { ...transport, timeoutMs, maxRetries: 0 },
-      followRedirects: false,
+      transport: { ...client.settings.transport, timeoutMs, maxRetries: 0 },
     });
-  return {
-    isVerified: (address) => isVerified(client, address, options.addresses),
+  const status = await readerOf(client)<AnyStatus>(DR_STATUS);
+  const survey = await readDeployment(call, client, status ?? new RequestError('no status'), {
+    ...options,
+    first,
     health: (address) => healthOf(at(address, '', HEALTH_MS_MAX), address).catch(obstacleOf),
     report: (address, token) => visit(at(address, token, REPORT_MS_MAX), options),
-  };
+  });
+  return { ...survey, role };
 }
 
 async function visit(client: Client, { onCallToken }: Options): Promise<Visit | Obstacle> {
   const sent = Date.now();
   try {
-    const secret = await client
-      .with({ followRedirects: false })
-      .write('sys/replication/dr/doctor/node', onCallToken === '' ? {} : { on_call_token: onCallToken });
+    const body = onCallToken === '' ? {} : { on_call_token: onCallToken };
+    const secret = await client.write('sys/replication/dr/doctor/node', body);
     if (!secret?.data?.has('checks')) throw new RequestError('the response is a redirect, or is empty');
     const report = toPlain<NodeReport>(secret.data);
     return { report, aheadMs: [report.time - Date.now(), report.time - sent] };

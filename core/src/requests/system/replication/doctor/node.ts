@@ -10,7 +10,7 @@ import type { Caller } from '../../../../model/logical/context.ts';
 import { lookupToken } from '../../../../model/tokens/lookup.ts';
 import { dialAddress } from '../../../../replication/link/enroll/address.ts';
 import {
-  isPortable,
+  hasPortableToken,
   onCallTokenChecks,
   ownTokenChecks,
   withTokenChecks,
@@ -32,7 +32,7 @@ export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
     const data: NodeReport = {
       ...node,
       time: clock.now(),
-      token_is_portable: caller !== undefined && isPortable(caller.token),
+      token_is_portable: hasPortableToken(caller),
       checks: withTokenChecks([...node.checks, ...ofBackups, ...ofPlugins], ofToken),
     };
     return { data };
