@@ -1,6 +1,5 @@
 /** `npm run proof` and `npm run search`: what the gate leaves out. A recorded run exits with 0 only when every file has passed on these sources. */
-import { spawnSync } from 'node:child_process';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { origin } from '../packaging/origin.ts';
 import { wrongArgument } from './arguments.ts';
@@ -10,7 +9,6 @@ import { clock } from './progress.ts';
 import { commandOf, requestOf } from './request.ts';
 import { runSuite } from './suite.ts';
 
-const LAST_RELEASE_GROUP = 'last-release';
 const LONGEST_SHOWN = 20;
 
 const purpose = process.argv[2] === 'search' ? 'search' : 'proof';
@@ -27,9 +25,8 @@ function runOnce(): Promise<boolean> {
 async function resume(): Promise<boolean> {
   const revision = revisionOf(ROOT);
   const named = isWhole ? '' : `-${digestOf(JSON.stringify([files, asked]))}`;
-  const stem = join(ROOT, 'coverage', purpose, revision + named);
-  const [path, speed] = [`${stem}.jsonl`, `${stem}.speed.json`];
-  if (request.journal === 'restart') for (const file of [path, speed]) rmSync(file, { force: true });
+  const path = join(ROOT, 'coverage', purpose, `${revision}${named}.jsonl`);
+  if (request.journal === 'restart') rmSync(path, { force: true });
   const open = () =>
     new Journal(path, new Map(files.map((file) => [file, versionOf(ROOT, file)])), request.seed);
   let journal = open();
@@ -57,9 +54,7 @@ async function resume(): Promise<boolean> {
     // A test file may have been edited meanwhile.
     journal = open();
   }
-  const isCompared = purpose !== 'proof' || !isWhole || compareSpeed(speed);
   printTimes(journal);
-  if (!isCompared) console.log(`missing  npm run bench -- ${LAST_RELEASE_GROUP}`);
   for (const file of journal.missing(files)) console.log(`missing  ${file}`);
   for (const { file, why } of journal.failed()) {
     console.log(`failed   ${file} › ${why.split('\n')[0]}`);
@@ -69,7 +64,7 @@ async function resume(): Promise<boolean> {
     console.log(`         Replay: ${replay[0]}`);
   }
   console.log(headline());
-  return isCompared && journal.failed().length + journal.missing(files).length === 0;
+  return journal.failed().length + journal.missing(files).length === 0;
 }
 
 function printTimes(journal: Journal): void {
@@ -81,16 +76,4 @@ function printTimes(journal: Journal): void {
   console.log('   wall      CPU');
   for (const { file, ms, cpuMs } of [...longest.slice(0, LONGEST_SHOWN), all])
     console.log(`${clock(ms).padStart(7)}  ${clock(cpuMs).padStart(7)}  ${file}`);
-}
-
-/** Prints the comparison with the last release, and returns whether it is complete. A slower operation fails nothing. */
-function compareSpeed(results: string): boolean {
-  const bench = (...args: string[]): boolean =>
-    spawnSync(process.execPath, [join(ROOT, 'bench', 'main.ts'), ...args], { stdio: 'inherit' }).status === 0;
-  if (existsSync(results)) return bench('--show', '--json', results);
-  const draft = `${results}.draft`;
-  rmSync(draft, { force: true });
-  if (request.journal === 'status' || !bench(LAST_RELEASE_GROUP, '--json', draft)) return false;
-  renameSync(draft, results);
-  return true;
 }

@@ -1,6 +1,6 @@
 /** Which test files share a process, and which processes run at the same time. It depends only on the files. */
 import { groupsOf, mayShareProcess } from './shared-processes.ts';
-import { isCampaign, tierOf } from './tiers.ts';
+import { isCampaign, type Purpose, tierOf } from './tiers.ts';
 
 /** The files of one process. */
 export type Batch = readonly string[];
@@ -21,18 +21,22 @@ const SYSTEM_AT_ONCE = CORES + 1;
 /** With more, a core would be idle at the end. With fewer, each process spends much of its time on loading the core. */
 const SLOW_FILES_A_PROCESS = 24;
 
+/** These rebuild the program that all others run, or flood a whole deployment. */
+const ALONE = /^(?:packaging|tools\/demo|tests\/overload\/proof)\//;
 /**
- * Tests with several nodes, network faults or load run alone: their elections and health checks time out on an overloaded machine.
- * The tests of packages rebuild the program that all others run.
+ * Tests with several nodes, network faults or load. The gate runs them alone, because slow tests use the CPU time that they leave,
+ * and give way to an election or a health check. The proof has no slow tests, and could not end in time with idle cores.
  */
-const ALONE =
-  /^tests\/.*\b(?:nodes|(?<!proof\/)hosts|failures|chaos|lifecycle|overload|production|release|plugins)\/|^(?:packaging|tools\/demo)\/|\/raft\/member\//;
+const ALONE_IN_GATE =
+  /^tests\/.*\b(?:nodes|(?<!proof\/)hosts|failures|chaos|lifecycle|overload|production|release|plugins)\/|\/raft\/member\//;
 
-export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: true }): Schedule {
-  const { unit = [], slow = [], system = [] } = Object.groupBy(campaignsFirst(files), tierOf);
-  const isAlone = (file: string) => ALONE.test(file);
+export function scheduleOf(files: readonly string[], purpose: Purpose): Schedule {
+  const { unit = [], slow = [], system = [] } = Object.groupBy(longestFirst(files), tierOf);
+  const isGate = purpose === 'gate';
+  const isAlone = (file: string) => ALONE.test(file) || (isGate && ALONE_IN_GATE.test(file));
   const batchesOf = (some: readonly string[], sharedProcesses: number): readonly Batch[] => {
-    const sharing = some.filter((file) => mayShare && !isCampaign(file) && mayShareProcess(file));
+    // A journal records each file by its process.
+    const sharing = some.filter((file) => isGate && !isCampaign(file) && mayShareProcess(file));
     const own = some.filter((file) => !sharing.includes(file));
     return [...groupsOf(sharing, sharedProcesses), ...own.map((file) => [file])];
   };
@@ -44,9 +48,10 @@ export function scheduleOf(files: readonly string[], { mayShare } = { mayShare: 
   return { stages, background: batchesOf(slow, Math.ceil(slow.length / SLOW_FILES_A_PROCESS)) };
 }
 
-/** Sorts campaigns first. They are the likeliest to fail, and fixing a failure restarts the proof or the search. */
-function campaignsFirst(files: readonly string[]): readonly string[] {
-  return files.toSorted((one, other) => Number(isCampaign(other)) - Number(isCampaign(one)));
+/** Sorts campaigns first, and then the other tests with several nodes, so that no long file begins last. */
+function longestFirst(files: readonly string[]): readonly string[] {
+  const rank = (file: string) => (isCampaign(file) ? 0 : ALONE_IN_GATE.test(file) ? 1 : 2);
+  return files.toSorted((one, other) => rank(one) - rank(other));
 }
 
 /** Runs `stages` and `background` with `run`. */

@@ -33,7 +33,6 @@ export type RunOptions = {
   readonly purpose: Purpose;
   readonly seed: number;
   readonly asked?: Asked | undefined;
-  /** With one, each file has a process of its own. */
   readonly journal?: Journal;
 };
 
@@ -78,50 +77,47 @@ export async function runSuite(
 
   let sharedProcesses = 0;
 
-  await runSchedule(
-    scheduleOf(files, { mayShare: journal === undefined }),
-    async (batch: Batch, isLowPriority) => {
-      const [first = ''] = batch;
-      const isShared = batch.length > 1;
-      const name = isShared ? `process ${++sharedProcesses} (${batch.length} files)` : first;
-      const tier = tierOf(first);
-      let lastTest = '';
-      let recorded: Time = { ms: 0, cpuMs: 0 };
-      const recordTime = (part: string, { ms, cpuMs }: Time) => {
-        journal?.spent(first, part, { ms: ms - recorded.ms, cpuMs: cpuMs - recorded.cpuMs });
-        recorded = { ms, cpuMs };
-      };
-      progress.began(name);
-      const running = runProcess({
-        ...(isShared ? { module: moduleFor(batch, folder), files: batch } : { module: first }),
-        tier,
-        limitMs: (asked ? ASKED_MINUTES_MAX : MINUTES_MAX[purpose][tier]) * 60_000,
-        env,
-        passedBefore: journal?.passedIn(first) ?? [],
-        isLowPriority,
-        isVerbose: files.length === 1,
-        onFinding(finding, soFar) {
-          if (interruption) return;
-          if (finding.kind === 'failed') journal?.testFailed(first, finding);
-          if (finding.kind !== 'passed') return;
-          if (!finding.isOutermost) lastTest = finding.name;
-          else if (isCampaign(first)) {
-            journal?.testPassed(first, finding.name);
-            recordTime(finding.name, soFar);
-          }
-          // The suite of a file that awaits at its top level is empty, and its tests come last.
-          else if (batch.includes(finding.name) && lastTest.startsWith(finding.name))
-            progress.fileEnded(finding.name);
-        },
-      });
-      processes.push(running);
-      const outcome = await running;
-      await interruption;
-      recordTime('the rest', outcome);
-      progress.ended(name, batch, outcome);
-      journal?.fileEnded(first, outcome.failures);
-    },
-  );
+  await runSchedule(scheduleOf(files, purpose), async (batch: Batch, isLowPriority) => {
+    const [first = ''] = batch;
+    const isShared = batch.length > 1;
+    const name = isShared ? `process ${++sharedProcesses} (${batch.length} files)` : first;
+    const tier = tierOf(first);
+    let lastTest = '';
+    let recorded: Time = { ms: 0, cpuMs: 0 };
+    const recordTime = (part: string, { ms, cpuMs }: Time) => {
+      journal?.spent(first, part, { ms: ms - recorded.ms, cpuMs: cpuMs - recorded.cpuMs });
+      recorded = { ms, cpuMs };
+    };
+    progress.began(name);
+    const running = runProcess({
+      ...(isShared ? { module: moduleFor(batch, folder), files: batch } : { module: first }),
+      tier,
+      limitMs: (asked ? ASKED_MINUTES_MAX : MINUTES_MAX[purpose][tier]) * 60_000,
+      env,
+      passedBefore: journal?.passedIn(first) ?? [],
+      isLowPriority,
+      isVerbose: files.length === 1,
+      onFinding(finding, soFar) {
+        if (interruption) return;
+        if (finding.kind === 'failed') journal?.testFailed(first, finding);
+        if (finding.kind !== 'passed') return;
+        if (!finding.isOutermost) lastTest = finding.name;
+        else if (isCampaign(first)) {
+          journal?.testPassed(first, finding.name);
+          recordTime(finding.name, soFar);
+        }
+        // The suite of a file that awaits at its top level is empty, and its tests come last.
+        else if (batch.includes(finding.name) && lastTest.startsWith(finding.name))
+          progress.fileEnded(finding.name);
+      },
+    });
+    processes.push(running);
+    const outcome = await running;
+    await interruption;
+    recordTime('the rest', outcome);
+    progress.ended(name, batch, outcome);
+    journal?.fileEnded(first, outcome.failures);
+  });
   progress.summarize();
   return !progress.hasFailed;
 }

@@ -43,8 +43,10 @@ test('.ci/run runs every tier, and the hosted workflow runs .ci/run, the proof a
 });
 
 test('a schedule has every file once', () => {
-  const { stages, background } = scheduleOf(ALL);
-  assert.deepEqual([...stages.flatMap(({ batches }) => batches), ...background].flat().sort(), ALL);
+  for (const purpose of ['gate', 'proof'] as const) {
+    const { stages, background } = scheduleOf(ALL, purpose);
+    assert.deepEqual([...stages.flatMap(({ batches }) => batches), ...background].flat().sort(), ALL);
+  }
 });
 
 test('a file that takes its seed or size from the run is named as a campaign', () => {
