@@ -272,14 +272,6 @@ test('on a shared database, each node names one of a release before 0.5.0, once'
   await cluster.close();
 });
 
-test('sys/features lists a retired feature only if the data has it', async () => {
-  const a = await new Sites().add('a');
-  await startUsing(a, 'login-mfa');
-  const features = await a.read('sys/features');
-  assert.ok(features.at('data.in_use.login-mfa'));
-  assert.match(String(features.at('data.available')), /^(?!.*(?:login-mfa|metadata-cas)).*namespaces/);
-});
-
 test('a Raft member blocks the first use only while it sends no heartbeat', async () => {
   const raft = new RaftNodes();
   const a = await raft.startLone('a');

@@ -2,7 +2,7 @@
 import { sysFeatures } from '@holdfast/api/endpoints/sys-status';
 import { rfc3339 } from '../../base/time.ts';
 import type { Json } from '../../model/logical/request.ts';
-import { FEATURES, RETIRED } from '../../storage/ledger/features.ts';
+import { FEATURES } from '../../storage/ledger/features.ts';
 import { type SystemHandler, systemRoute } from '../kernel/core.ts';
 
 const read: SystemHandler<typeof sysFeatures> = async ({ core, tx }) => {
@@ -16,7 +16,7 @@ const read: SystemHandler<typeof sysFeatures> = async ({ core, tx }) => {
     if (firstUse !== undefined)
       inUse[feature] = { since: rfc3339(firstUse.time), version: firstUse.software };
     else if (blockers.length > 0) blocked[feature] = blockers;
-    else if (!RETIRED.includes(feature)) available.push(feature);
+    else available.push(feature);
   }
   return { data: { in_use: inUse, available, blocked } };
 };

@@ -34,7 +34,7 @@ export const LOCAL_MARK = 'local-released-leases';
 export const SHARED_MARK = 'policy-settings';
 
 /** Features that the marks have replaced. Earlier data names them, and 0.5.0 admits no peer that lacks one in use. */
-export const RETIRED: Features = [
+const RETIRED = [
   'adopted-recovery-keys',
   'closed-items',
   'group-aliases-local',

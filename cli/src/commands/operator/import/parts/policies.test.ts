@@ -41,9 +41,11 @@ test('an import tells a Holdfast at the first API level from Vault', async () =>
   }
 });
 
-test('a policy that expires keeps its expiration', async () => {
+test('a policy that expires is imported only into a server that obeys that', async () => {
   const source = { 'sys/policies/acl/app': { ...POLICY, version: 1, expiration: '2999-01-01T00:00:00Z' } };
-  assert.equal((await imported(source)).expiration, '2999-01-01T00:00:00Z');
+  await assert.rejects(imported(source), /upgrade this server/);
+  const written = await imported(source, { 'sys/features': { available: ['policy-settings'] } });
+  assert.equal(written.expiration, '2999-01-01T00:00:00Z');
 });
 
 test('an import removes an expiration that the source does not have', async () => {

@@ -6,7 +6,7 @@ import { API_LEVEL_FIRST, isFirstLevel } from '@holdfast/api/api-level';
 import { sysPoliciesAclName, sysPoliciesPasswordName } from '@holdfast/api/endpoints/sys-policies';
 import { isSet } from '@holdfast/api/import-rule';
 import { type PolicySemantics, vaultSemantics } from '@holdfast/api/policy-semantics';
-import { mapOf, type TreeMap, textOf } from '../../../../output/tree.ts';
+import { mapOf, type TreeMap, textOf, textsOf } from '../../../../output/tree.ts';
 import { plus, without } from '../fields.ts';
 import { checkDefaultPolicy } from '../operators.ts';
 import { ACL } from '../policy-rules.ts';
@@ -17,6 +17,7 @@ import { bodyOf, namedSection, readListed } from '../settings.ts';
 const FOLDER = 'policies/acl/';
 /** Built-in policies that cannot be written. */
 const FIXED_POLICIES: readonly string[] = ['root', 'response-wrapping', 'control-group'];
+const FEATURE = 'policy-settings';
 const REVISION = ['modified', 'version'];
 /** With this query, sys/health answers 200 on a standby node too. */
 const ANY_NODE = { standbyok: 'true', perfstandbyok: 'true' };
@@ -68,6 +69,9 @@ async function itemOf(
     throw new ItemFailure(
       `Holdfast cannot enforce ${unenforced.join(', ')}; remove it from the policy on the source server`,
     );
+  const restricts = isSet(content.get('expiration')) || content.get('cas_required') === true;
+  if (restricts && !(await obeysSettings(target)))
+    throw new ItemFailure('this server would ignore its expiration or cas_required; upgrade this server');
   if (holds.operators && name === 'default') await checkDefaultPolicy(holds.operators, target, text);
   const body = plus(bodyOf(context, sysPoliciesAclName, path, content), {
     semantics: content.get('semantics') ?? semantics,
@@ -83,6 +87,16 @@ async function itemOf(
       return target.write(path, plus(body, { cas, ttl }));
     },
   };
+}
+
+/**
+ * Whether the target enforces a policy's `expiration` and `cas_required`. A server that reports the oldest API level shows no
+ * version of an ordinary policy, so its features are read instead.
+ */
+async function obeysSettings(target: Server): Promise<boolean> {
+  if ((await target.read(`${ACL}default`))?.has('version') !== false) return true;
+  const features = await target.root().visible('sys/features');
+  return mapOf(features.get('in_use')).has(FEATURE) || textsOf(features.get('available')).includes(FEATURE);
 }
 
 /**
