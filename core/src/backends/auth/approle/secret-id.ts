@@ -17,6 +17,7 @@ import { lowerUuid } from '../../../base/ids.ts';
 import { refuseSingleUseInCopy } from '../../../base/single-use.ts';
 import { nowFor } from '../../../base/steady-clock.ts';
 import type { EndedItem } from '../../../model/logical/ended.ts';
+import { type Entry, SAME } from '../../../model/logical/field-table.ts';
 import { LOCAL_SUBJECT, SHARED_SUBJECT, type Subject } from '../../../model/logical/subject.ts';
 import { firstUuid, localPrefix, type MountEntry } from '../../../model/mounts/mount.ts';
 import { addTombstone } from '../../../model/mounts/tombstones.ts';
@@ -25,21 +26,25 @@ import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import { keyedHash, type Role } from './role.ts';
 
-export type SecretId = Migrated & {
-  readonly accessor: string;
+/** The names are those of a lookup. */
+export const SECRET_ID_FIELDS = {
+  accessor: { api: 'secret_id_accessor', type: 'string', vault: SAME },
   /** Remaining logins; 0 sets no limit. */
-  readonly numUses: number;
-  /** The requested TTL, ms; 0 sets no limit. */
-  readonly ttlMs: number;
-  /** ms since 1970. */
-  readonly creationTime: number;
-  readonly lastUpdatedTime: number;
-  /** Absent: never. */
-  readonly expirationTime?: number;
-  readonly metadata: Readonly<Record<string, string>>;
-  readonly cidrList: readonly string[];
-  readonly tokenBoundCidrs: readonly string[];
-};
+  numUses: { api: 'secret_id_num_uses', type: 'int', vault: SAME },
+  /** The requested TTL; 0 sets no limit. */
+  ttlMs: { api: 'secret_id_ttl', type: 'duration', vault: SAME },
+  metadata: { type: 'kvpairs', vault: SAME },
+  cidrList: { api: 'cidr_list', type: 'list', vault: SAME },
+  tokenBoundCidrs: { api: 'token_bound_cidrs', type: 'list', vault: 'token_cidr_list' },
+} as const;
+
+/** Times are ms since 1970. Without `expirationTime`, it never expires. */
+export type SecretId = Entry<typeof SECRET_ID_FIELDS> &
+  Migrated & {
+    readonly creationTime: number;
+    readonly lastUpdatedTime: number;
+    readonly expirationTime?: number;
+  };
 
 /** A secret ID and the hash under which it is stored. */
 export type FoundSecretId = { readonly hash: string; readonly secretId: SecretId };

@@ -1,4 +1,5 @@
 /** The endpoints that generate, list, look up and destroy a role's secret IDs, by value or by accessor. */
+
 import {
   approleCustomSecretId,
   approleSecretId,
@@ -16,6 +17,7 @@ import { badRequest, errorList, Refusal } from '../../../base/refusal.ts';
 import { type StepMeter, stepMeter } from '../../../base/step-meter.ts';
 import { seconds, ZERO_TIME } from '../../../base/time.ts';
 import { type Context, type Route, route, withSubject } from '../../../model/logical/context.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import type { Subject } from '../../../model/logical/subject.ts';
@@ -28,6 +30,7 @@ import {
   findByAccessor,
   findSecretId,
   listAccessors,
+  SECRET_ID_FIELDS,
   type SecretId,
   secretIdsOf,
   subjectOfSecretIds,
@@ -169,15 +172,10 @@ function exceeds(requested: number, limit: number): boolean {
 
 function shown(secretId: SecretId): Json {
   return {
-    cidr_list: secretId.cidrList,
+    ...shownFields(SECRET_ID_FIELDS, secretId),
     creation_time: displayTime(secretId, 'creationTime'),
     expiration_time: displayTime(secretId, 'expirationTime') ?? ZERO_TIME,
     last_updated_time: displayTime(secretId, 'lastUpdatedTime'),
-    metadata: secretId.metadata,
-    secret_id_accessor: secretId.accessor,
-    secret_id_num_uses: secretId.numUses,
-    secret_id_ttl: seconds(secretId.ttlMs),
-    token_bound_cidrs: secretId.tokenBoundCidrs,
   };
 }
 

@@ -9,6 +9,7 @@ import {
 import { PATH_BYTES_MAX } from '../../../base/limits.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { type Context, route } from '../../../model/logical/context.ts';
+import { type Entry, rowsOf, shownFields } from '../../../model/logical/field-table.ts';
 import { pageOf } from '../../../model/logical/page.ts';
 import { NO_CONTENT, type Response } from '../../../model/logical/request.ts';
 import { sanitizePolicies } from '../../../model/tokens/policies.ts';
@@ -19,8 +20,16 @@ import { isUsableName, NAME_LENGTH_MAX } from '../../directory/names.ts';
 import type { Config } from './config.ts';
 import type { DirectoryUser } from './person.ts';
 
-export type Group = { readonly policies: readonly string[] };
-export type User = Group & { readonly groups: readonly string[] };
+const field = rowsOf(ldapAuthUser.fields);
+
+export const GROUP_FIELDS = { policies: field('policies', { vault: 'Policies' }) };
+export const USER_FIELDS = {
+  ...GROUP_FIELDS,
+  groups: field('groups', { vault: 'Groups', show: (names) => names.join() }),
+};
+
+export type Group = Entry<typeof GROUP_FIELDS>;
+export type User = Entry<typeof USER_FIELDS>;
 
 type Call = Context<typeof ldapAuthGroup | typeof ldapAuthUser>;
 
@@ -95,7 +104,7 @@ export const mappingRoutes = [
   route(ldapAuthUser, {
     async read(call) {
       const user = await getJson<User>(call.view, await keyOf(call, USERS));
-      return user === undefined ? {} : { data: { groups: user.groups.join(','), policies: user.policies } };
+      return user === undefined ? {} : { data: shownFields(USER_FIELDS, user) };
     },
     async update(call) {
       const { policies = [], groups = [] } = call.fields;

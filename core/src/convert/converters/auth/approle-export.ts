@@ -17,6 +17,7 @@ import {
   findByHash,
   idKey,
   REMOVED_ROLES,
+  SECRET_ID_FIELDS,
   SECRET_IDS,
   type SecretId,
 } from '../../../backends/auth/approle/secret-id.ts';
@@ -30,7 +31,7 @@ import { eachKey } from '../../../storage/barrier/listing.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, decisionsOf, fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { LOCAL, SHARED, saltedId, TWINS } from './approle.ts';
 import { fieldsWithToken } from './token-fields-export.ts';
 
@@ -139,16 +140,11 @@ async function exportSecretId(item: ExportItem, ids: ReadTx, owner: Owner, hash:
 
 function storedSecretId(secretId: SecretId): object {
   return fieldsOf(secretId, {
-    accessor: 'secret_id_accessor',
-    numUses: 'secret_id_num_uses',
-    ttlMs: asDuration('secret_id_ttl'),
+    ...decisionsOf(SECRET_ID_FIELDS),
     creationTime: () => ({ creation_time: displayTime(secretId, 'creationTime') }),
     lastUpdatedTime: () => ({ last_updated_time: displayTime(secretId, 'lastUpdatedTime') }),
     expirationTime: () => ({ expiration_time: displayTime(secretId, 'expirationTime') ?? ZERO_TIME }),
     asMigrated: { omitted: 'the texts of the times' },
-    metadata: 'metadata',
-    cidrList: 'cidr_list',
-    tokenBoundCidrs: 'token_cidr_list',
   });
 }
 

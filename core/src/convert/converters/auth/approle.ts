@@ -14,7 +14,12 @@ import {
   putSalt,
   type Role,
 } from '../../../backends/auth/approle/role.ts';
-import { addSecretId, type SecretId, secretIdsOf } from '../../../backends/auth/approle/secret-id.ts';
+import {
+  addSecretId,
+  SECRET_ID_FIELDS,
+  type SecretId,
+  secretIdsOf,
+} from '../../../backends/auth/approle/secret-id.ts';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { type Bytes, concat, toBase64, toHex, utf8 } from '../../../base/bytes.ts';
 import type { Env } from '../../../base/env.ts';
@@ -116,19 +121,18 @@ async function convertSecretId(item: Item, { secretIds, accessors }: Folders): P
 }
 
 function secretIdOf(stored: Stored): SecretId {
-  const limits = [stored.number('secret_id_num_uses'), stored.number('SecretIDNumUses')].filter(Boolean);
+  const { accessor, numUses, ttlMs, ...rest } = entryOf(SECRET_ID_FIELDS, stored);
+  const limits = [numUses, stored.number('SecretIDNumUses')].filter(Boolean);
   const expirationTime = stored.time('expiration_time');
   return withTimeTexts<SecretId>(
     {
-      accessor: stored.text('secret_id_accessor'),
+      accessor,
       numUses: limits.length === 0 ? 0 : Math.min(...limits),
-      ttlMs: stored.ms('secret_id_ttl'),
+      ttlMs,
       creationTime: stored.time('creation_time') ?? 0,
       lastUpdatedTime: stored.time('last_updated_time') ?? 0,
       ...(expirationTime !== undefined && { expirationTime }),
-      metadata: stored.pairs('metadata'),
-      cidrList: stored.texts('cidr_list'),
-      tokenBoundCidrs: stored.texts('token_cidr_list'),
+      ...rest,
     },
     {
       creationTime: stored.text('creation_time'),

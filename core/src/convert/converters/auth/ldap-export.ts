@@ -5,7 +5,14 @@ import { SEED } from '../../../backends/accounts/seed.ts';
 import { agendaRows } from '../../../backends/accounts/storage-keys.ts';
 import type { Config } from '../../../backends/auth/ldap/config.ts';
 import { urlsOf } from '../../../backends/auth/ldap/login.ts';
-import { GROUPS, type Group, USERS, type User } from '../../../backends/auth/ldap/mappings.ts';
+import {
+  GROUP_FIELDS,
+  GROUPS,
+  type Group,
+  USER_FIELDS,
+  USERS,
+  type User,
+} from '../../../backends/auth/ldap/mappings.ts';
 import type { LdapLogin } from '../../../backends/auth/ldap/renewal.ts';
 import {
   CONNECTIONS,
@@ -15,7 +22,7 @@ import {
   ROOT,
 } from '../../../backends/directory/connection.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { fieldsOf, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { passwordOf } from '../engines/accounts/passwords-export.ts';
 import { entrySection } from '../entry-section.ts';
@@ -35,10 +42,10 @@ export const ldapAuthExporter: Exporter = {
     { keys: CONNECTIONS + DIRECTORY, path: 'config', export: exportConfig, ifLeftOut: 'nothing' },
     { keys: `password/${ROOT}`, skipped: 'exported with the configuration' },
     entrySection({ keys: GROUPS, path: 'groups/', target: 'group/' }, 'mount', (item) =>
-      fieldsOf(item.json<Group>(), { policies: 'Policies' }),
+      fieldsOf(item.json<Group>(), decisionsOf(GROUP_FIELDS)),
     ),
     entrySection({ keys: USERS, path: 'users/', target: 'user/' }, 'mount', (item) =>
-      fieldsOf(item.json<User>(), { policies: 'Policies', groups: 'Groups' }),
+      fieldsOf(item.json<User>(), decisionsOf(USER_FIELDS)),
     ),
     { keys: SEED, skipped: 'the target generates random passwords' },
     ...agendaRows('config').map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),

@@ -2,12 +2,13 @@
 
 import { type Config, nameAliasesByBind } from '../../../backends/auth/ldap/config.ts';
 import { urlsOf } from '../../../backends/auth/ldap/login.ts';
-import { GROUPS, type Group, USERS, type User } from '../../../backends/auth/ldap/mappings.ts';
+import { GROUP_FIELDS, GROUPS, USER_FIELDS, USERS } from '../../../backends/auth/ldap/mappings.ts';
 import type { LdapLogin } from '../../../backends/auth/ldap/renewal.ts';
 import { getConnection } from '../../../backends/directory/connection.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
+import { entryOf } from '../../contract/fields.ts';
 import { Stored } from '../../source/stored.ts';
 import { directoryFields } from './directory-fields.ts';
 import { rotationFields } from './rotation-fields.ts';
@@ -81,11 +82,10 @@ function adjustments(item: Item, stored: Stored, client: Client): Json {
 
 /** Stores a group directly. A write may lowercase the name, and an entry that no login matches must not take effect. */
 async function convertGroup(item: Item): Promise<void> {
-  putJson(item.view, GROUPS + item.name, { policies: item.stored().texts('Policies') } satisfies Group);
+  putJson(item.view, GROUPS + item.name, entryOf(GROUP_FIELDS, item.stored()));
 }
 
 async function convertUser(item: Item): Promise<void> {
-  const stored = item.stored();
-  const user: User = { policies: stored.texts('Policies'), groups: stored.texts('Groups').filter(Boolean) };
-  putJson(item.view, USERS + item.name, user);
+  const user = entryOf(USER_FIELDS, item.stored());
+  putJson(item.view, USERS + item.name, { ...user, groups: user.groups.filter(Boolean) });
 }

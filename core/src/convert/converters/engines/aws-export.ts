@@ -5,7 +5,7 @@
 import { getRootKey, ROOT_KEY } from '../../../backends/accounts/aws-root-key.ts';
 import { KEPT, SETTINGS, SETTINGS_FIELDS, type Settings } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
-import { LEASE_TIMES, type LeaseTimes } from '../../../backends/engines/aws/lease-config.ts';
+import { LEASE_FIELDS, LEASE_TIMES, type LeaseTimes } from '../../../backends/engines/aws/lease-config.ts';
 import { SEARCH } from '../../../backends/engines/aws/lost-users.ts';
 import { templateOf } from '../../../backends/engines/aws/names.ts';
 import { ROLE_FIELDS, ROLES, type Role } from '../../../backends/engines/aws/role.ts';
@@ -21,7 +21,7 @@ import {
 import { displayTime } from '../../../base/as-migrated.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import type { Exporter, ExportItem } from '../../contract/exporter.ts';
-import { asDuration, decisionsOf, fieldsOf, goTimeOf, omitted, refused } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf, goTimeOf, omitted, refused } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { ROTATION_FIELDS, reportRootSchedule } from '../auth/rotation-fields-export.ts';
 import { entrySection } from '../entry-section.ts';
@@ -45,7 +45,7 @@ export const awsEngineExporter: Exporter = {
     // Without its key, the mount would act with the credentials of the target's server.
     { keys: SETTINGS, path: SETTINGS, export: exportAccount, ifLeftOut: 'mount' },
     entrySection({ keys: LEASE_TIMES }, 'mount', (item) =>
-      fieldsOf(item.json<LeaseTimes>(), { ttlMs: asDuration('Lease'), maxTtlMs: asDuration('LeaseMax') }),
+      fieldsOf(item.json<LeaseTimes>(), decisionsOf(LEASE_FIELDS)),
     ),
     entrySection({ keys: ROLES, path: 'roles/', target: 'role/' }, 'nothing', roleFields),
     { keys: STATIC_ROLES, path: 'static-roles/', export: exportStaticRole, ifLeftOut: 'nothing' },

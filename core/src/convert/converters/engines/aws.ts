@@ -8,7 +8,7 @@ import { lifetimeOf } from '../../../backends/accounts/life.ts';
 import { SOURCE_EPOCH } from '../../../backends/accounts/seed.ts';
 import { CONNECTION, findAccount } from '../../../backends/engines/aws/account.ts';
 import type { User } from '../../../backends/engines/aws/iam-user.ts';
-import { getLeaseTimes } from '../../../backends/engines/aws/lease-config.ts';
+import { getLeaseTimes, LEASE_FIELDS } from '../../../backends/engines/aws/lease-config.ts';
 import { UNKNOWN_ROLE } from '../../../backends/engines/aws/lost-users.ts';
 import { getRole, mfaError, putRole, ROLE_FIELDS, type Role } from '../../../backends/engines/aws/role.ts';
 import {
@@ -22,6 +22,7 @@ import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { assert } from '../../../base/assert.ts';
 import { text } from '../../../base/bytes.ts';
 import { registerOrphanLease } from '../../../model/leases/register.ts';
+import { shownFields } from '../../../model/logical/field-table.ts';
 import { mountPrefix, mountRequestPath } from '../../../model/mounts/mount.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
 import type { Converter, Item } from '../../contract/converter.ts';
@@ -41,10 +42,9 @@ export const awsEngineConverter: Converter = {
       ...stored.rest(),
     })),
     {
-      ...writeSection('config/lease', 'config/lease', (stored) => ({
-        lease: `${stored.ms('Lease')}ms`,
-        lease_max: `${stored.ms('LeaseMax')}ms`,
-      })),
+      ...writeSection('config/lease', 'config/lease', (stored) =>
+        shownFields(LEASE_FIELDS, entryOf(LEASE_FIELDS, stored)),
+      ),
       ifExcluded: 'only the TTLs of the mount limit the leases of IAM users',
     },
     { entries: 'role/', path: 'roles/', convert: convertRole },

@@ -13,7 +13,11 @@ import { ACCOUNTS } from '../../../backends/engines/ldap/library/accounts.ts';
 import type { LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
 import { SETS } from '../../../backends/engines/ldap/library/sets.ts';
 import { MANAGED } from '../../../backends/engines/ldap/managed.ts';
-import { STATIC_ROLES, type StaticRole } from '../../../backends/engines/ldap/static/role.ts';
+import {
+  STATIC_ROLE_FIELDS,
+  STATIC_ROLES,
+  type StaticRole,
+} from '../../../backends/engines/ldap/static/role.ts';
 import { displayTime } from '../../../base/as-migrated.ts';
 import { ZERO_TIME } from '../../../base/time.ts';
 import type { Json } from '../../../model/logical/request.ts';
@@ -110,8 +114,7 @@ async function exportStaticRole(item: ExportItem): Promise<void> {
   });
   const account = fieldsOf(role, {
     name: { omitted: 'in the key' },
-    username: 'username',
-    dn: 'dn',
+    ...decisionsOf(STATIC_ROLE_FIELDS),
     schedule: () => fields,
     skipsImportRotation: { omitted: 'in next_vault_rotation' },
   });

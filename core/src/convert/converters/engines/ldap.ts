@@ -20,7 +20,7 @@ import {
 import { borrowerHash, type LoanLease } from '../../../backends/engines/ldap/library/loans.ts';
 import { type LibrarySet, SET_FIELDS, storeSet } from '../../../backends/engines/ldap/library/sets.ts';
 import { nameIn } from '../../../backends/engines/ldap/names.ts';
-import { storeStaticRole } from '../../../backends/engines/ldap/static/role.ts';
+import { STATIC_ROLE_FIELDS, storeStaticRole } from '../../../backends/engines/ldap/static/role.ts';
 import { withTimeTexts } from '../../../base/as-migrated.ts';
 import { EMPTY } from '../../../base/bytes.ts';
 import { namespaceId } from '../../../base/namespace.ts';
@@ -101,8 +101,7 @@ async function convertStaticRole(item: Item): Promise<void> {
   const { schedule, password } = await rotationOf(item, account);
   await storeStaticRole(item, name, {
     name,
-    username: account.text('username'),
-    dn: account.text('dn'),
+    ...entryOf(STATIC_ROLE_FIELDS, account),
     schedule,
     skipsImportRotation: !password.isRotated,
   });

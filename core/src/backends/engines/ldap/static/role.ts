@@ -1,7 +1,9 @@
 /** A static role as it is stored, and its rotation by the job. */
 
+import { ldapStaticRole } from '@holdfast/api/endpoints/ldap';
 import type { Context } from '../../../../model/logical/context.ts';
 import type { ExternalContext } from '../../../../model/logical/external-call.ts';
+import { computed, type Entry, rowsOf, SAME, shownFields } from '../../../../model/logical/field-table.ts';
 import type { Json } from '../../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../../storage/barrier/store.ts';
@@ -12,14 +14,17 @@ import type { Duty } from '../../../accounts/upkeep.ts';
 import { type Account, type DueTime, maintainPassword } from '../../../directory/rotation.ts';
 import { manage } from '../managed.ts';
 
-export type StaticRole = {
-  readonly name: string;
-  readonly username: string;
+const field = rowsOf(ldapStaticRole.fields);
+
+export const STATIC_ROLE_FIELDS = {
+  username: field('username', { vault: SAME }),
   /** '' when the account is searched by its username. */
-  readonly dn: string;
-  readonly schedule: Schedule;
-  readonly skipsImportRotation: boolean;
+  dn: field('dn', { vault: SAME }),
+  schedule: computed<Schedule>(),
+  skipsImportRotation: computed<boolean>(),
 };
+
+export type StaticRole = Entry<typeof STATIC_ROLE_FIELDS> & { readonly name: string };
 
 export const STATIC_ROLES = 'static-role/';
 
@@ -52,9 +57,10 @@ export function dueTimeOf(at: Pick<ExternalContext, 'env' | 'instance'>, role: S
     isRotated || role.skipsImportRotation ? nextRotation(at, role.schedule, time) : time;
 }
 
-export function shownRole({ dn, username, schedule: { periodMs, cron, windowMs } }: StaticRole): Json {
+export function shownRole(role: StaticRole): Json {
+  const { periodMs, cron, windowMs } = role.schedule;
   const scheduled = cron !== '' && { rotation_schedule: cron, rotation_window: seconds(windowMs) };
-  return { dn, username, rotation_period: seconds(periodMs), ...scheduled };
+  return { ...shownFields(STATIC_ROLE_FIELDS, role), rotation_period: seconds(periodMs), ...scheduled };
 }
 
 /** The background task that reconciles a static role's password, and rotates it on schedule. */
