@@ -7,7 +7,6 @@
  * (docs/decisions/0095-local-mounts-and-tenants.md).
  */
 
-import { sysQuotasConfig } from '@holdfast/api/endpoints/sys-quotas';
 import {
   builtinUuidPrefix,
   isWithin,
@@ -19,7 +18,6 @@ import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { inNamespace, logicalKey } from '../../storage/barrier/namespace-view.ts';
 import { isInSet, isSetReadOnly } from '../../storage/barrier/set-keys.ts';
 import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { type Entry, rowsOf, SAME } from '../logical/field-table.ts';
 import { descend, IDS } from '../namespaces/registry.ts';
 import { type MountEntry, mountRequestPath } from './mount.ts';
 import { MOUNT_TABLES, partMountBy } from './part-search.ts';
@@ -67,22 +65,14 @@ export type LeaseQuota = Quota & { readonly maxLeases: number };
 export type Quotas = { readonly 'rate-limit': RateLimit; readonly 'lease-count': LeaseQuota };
 export type QuotaType = keyof Quotas;
 
-const field = rowsOf(sysQuotasConfig.fields);
-
-export const CONFIG_FIELDS = {
+export type QuotaConfig = {
   /** Exempt paths, applied in each namespace. */
-  exemptPaths: field('rate_limit_exempt_paths', { vault: SAME, parse: prefixesOf }),
+  readonly exemptPaths: readonly string[];
   /** Exempt paths, relative to the root namespace. Absent while it is empty. A version that ignores it only counts more requests. */
-  absoluteExemptPaths: field('absolute_rate_limit_exempt_paths', {
-    vault: SAME,
-    optional: true,
-    parse: (paths) => (prefixesOf(paths).length > 0 ? prefixesOf(paths) : undefined),
-  }),
-  isAudited: field('enable_rate_limit_audit_logging', { vault: SAME }),
-  hasHeaders: field('enable_rate_limit_response_headers', { vault: SAME }),
+  readonly absoluteExemptPaths?: readonly string[] | undefined;
+  readonly isAudited: boolean;
+  readonly hasHeaders: boolean;
 };
-
-export type QuotaConfig = Entry<typeof CONFIG_FIELDS>;
 
 export const QUOTA_TYPES: readonly QuotaType[] = ['rate-limit', 'lease-count'];
 
@@ -257,8 +247,4 @@ async function storedQuotas<T extends QuotaType>(
     if (quota !== undefined) quotas.push(quota);
   }
   return quotas;
-}
-
-function prefixesOf(paths: readonly string[]): readonly string[] {
-  return paths.map((path) => path.trim().replace(/^\/|\*$/g, '')).filter((path) => path !== '');
 }

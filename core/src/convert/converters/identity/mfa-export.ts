@@ -2,6 +2,7 @@
  * Exports login MFA methods, enforcements and secrets to Vault or OpenBao (the target). The target applies an enforcement to the
  * same logins: by accessor and type in its namespace and below, and by entity and group in its own.
  */
+import { METHOD_FIELDS } from '../../../backends/engines/identity/mfa/method.ts';
 import { USES, type Use } from '../../../backends/engines/identity/mfa/passcode.ts';
 import { toBase32 } from '../../../backends/engines/totp/base32.ts';
 import { fromBase64 } from '../../../base/bytes.ts';
@@ -10,7 +11,6 @@ import { isWithin, namespaceId, namespacePath, sameNamespace } from '../../../ba
 import { entityOfToken } from '../../../model/identity/entity.ts';
 import { ENFORCEMENTS, type Enforcement } from '../../../model/identity/mfa/enforcements.ts';
 import {
-  METHOD_FIELDS,
   METHODS,
   type MfaMethod,
   type NamespacedMethod,

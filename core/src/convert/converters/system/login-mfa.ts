@@ -7,9 +7,10 @@
 import { ABSENT_PATHS, findAbsent } from '@holdfast/api/absent';
 import { currentType } from '@holdfast/api/mount-aliases';
 import type { Decoded } from '@holdfast/api/protobuf';
+import { METHOD_FIELDS } from '../../../backends/engines/identity/mfa/method.ts';
 import { namespaceId, namespaceSuffixOf } from '../../../base/namespace.ts';
 import { enforcementByName, putEnforcement } from '../../../model/identity/mfa/enforcements.ts';
-import { METHOD_FIELDS, usableMethod } from '../../../model/identity/mfa/methods.ts';
+import { usableMethod } from '../../../model/identity/mfa/methods.ts';
 import type { Item, Section } from '../../contract/converter.ts';
 import { requestOf } from '../../contract/fields.ts';
 import { messageOf } from '../../source/protobuf.ts';

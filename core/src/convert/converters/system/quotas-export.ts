@@ -2,19 +2,20 @@
  * Exports quotas to Vault or OpenBao (the target). Both products have only rate limits, by client address, and only the root
  * namespace owns any.
  */
+
 import { uuid } from '../../../base/ids.ts';
 import { namespaceId, namespacePath } from '../../../base/namespace.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { isInheritable } from '../../../model/mounts/quota-index.ts';
 import {
   CONFIG,
-  CONFIG_FIELDS,
   listQuotas,
   type QuotaConfig,
   quotaFolder,
   quotaKey,
   type RateLimit,
 } from '../../../model/mounts/quotas.ts';
+import { CONFIG_FIELDS } from '../../../requests/system/quotas/config.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
 import { asDuration, decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';

@@ -6,7 +6,8 @@
 import { namespacePath } from '../../../base/namespace.ts';
 import { shownFields } from '../../../model/logical/field-table.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
-import { CONFIG_FIELDS, quotaConfig } from '../../../model/mounts/quotas.ts';
+import { quotaConfig } from '../../../model/mounts/quotas.ts';
+import { CONFIG_FIELDS } from '../../../requests/system/quotas/config.ts';
 import type { Item, Section } from '../../contract/converter.ts';
 import { entryOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';

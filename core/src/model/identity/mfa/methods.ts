@@ -1,11 +1,9 @@
 /** The MFA methods, at `shared/identity/mfa/method/<id>`. */
 
-import { mfaTotpMethods } from '@holdfast/api/endpoints/identity-mfa';
 import { isUuid } from '../../../base/ids.ts';
 import type { Namespace } from '../../../base/namespace.ts';
 import { getFrozenJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
-import { type Entry, rowsOf, SAME } from '../../logical/field-table.ts';
 import { inAncestors } from '../../namespaces/lineage.ts';
 import { ROOT } from '../keys.ts';
 
@@ -19,23 +17,16 @@ export type TotpSettings = {
   readonly skew: number;
 };
 
-const field = rowsOf(mfaTotpMethods.fields);
-
-/** The `vault` names are those of the protobuf schema. */
-export const METHOD_FIELDS = {
-  issuer: field('issuer', { vault: SAME }),
-  keyBytes: field('key_size', { vault: 'keyBytes' }),
-  qrPixels: field('qr_size', { vault: 'qrPixels' }),
-  attemptsMax: field('max_validation_attempts', {
-    vault: 'attemptsMax',
-    parse: (count) => count || mfaTotpMethods.fields.max_validation_attempts.default,
-  }),
-  selfEnrollment: field('enable_self_enrollment', { vault: 'selfEnrollment' }),
+export type MfaMethod = TotpSettings & {
+  readonly id: string;
+  /** '' for none. */
+  readonly name: string;
+  readonly issuer: string;
+  readonly keyBytes: number;
+  readonly qrPixels: number;
+  readonly attemptsMax: number;
+  readonly selfEnrollment: boolean;
 };
-
-/** `name` is '' for none. */
-export type MfaMethod = TotpSettings &
-  Entry<typeof METHOD_FIELDS> & { readonly id: string; readonly name: string };
 
 export type NamespacedMethod = MfaMethod & { readonly namespace: Namespace | undefined };
 

@@ -1,10 +1,23 @@
 /** sys/quotas/config. */
 
 import { sysQuotasConfig } from '@holdfast/api/endpoints/sys-quotas';
-import { shownFields, withGiven } from '../../../model/logical/field-table.ts';
+import { rowsOf, SAME, shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { NO_CONTENT } from '../../../model/logical/request.ts';
-import { CONFIG_FIELDS, quotaConfig, setQuotaConfig } from '../../../model/mounts/quotas.ts';
+import { quotaConfig, setQuotaConfig } from '../../../model/mounts/quotas.ts';
 import { systemRoute } from '../../kernel/core.ts';
+
+const field = rowsOf(sysQuotasConfig.fields);
+
+export const CONFIG_FIELDS = {
+  exemptPaths: field('rate_limit_exempt_paths', { vault: SAME, parse: prefixesOf }),
+  absoluteExemptPaths: field('absolute_rate_limit_exempt_paths', {
+    vault: SAME,
+    optional: true,
+    parse: (paths) => (prefixesOf(paths).length > 0 ? prefixesOf(paths) : undefined),
+  }),
+  isAudited: field('enable_rate_limit_audit_logging', { vault: SAME }),
+  hasHeaders: field('enable_rate_limit_response_headers', { vault: SAME }),
+};
 
 export const quotasConfigRoute = systemRoute(sysQuotasConfig, {
   read: async ({ tx }) => ({ data: shownFields(CONFIG_FIELDS, await quotaConfig(tx)) }),
@@ -13,3 +26,7 @@ export const quotasConfigRoute = systemRoute(sysQuotasConfig, {
     return NO_CONTENT;
   },
 });
+
+function prefixesOf(paths: readonly string[]): readonly string[] {
+  return paths.map((path) => path.trim().replace(/^\/|\*$/g, '')).filter((path) => path !== '');
+}

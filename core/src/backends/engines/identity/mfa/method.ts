@@ -8,7 +8,6 @@ import { badRequest, Refusal } from '../../../../base/refusal.ts';
 import { allEnforcements } from '../../../../model/identity/mfa/enforcements.ts';
 import {
   allMethods,
-  METHOD_FIELDS,
   METHODS,
   type MfaMethod,
   type NamespacedMethod,
@@ -16,7 +15,7 @@ import {
   usableMethod,
 } from '../../../../model/identity/mfa/methods.ts';
 import { type Route, route } from '../../../../model/logical/context.ts';
-import { shownFields, withGiven } from '../../../../model/logical/field-table.ts';
+import { rowsOf, SAME, shownFields, withGiven } from '../../../../model/logical/field-table.ts';
 import { type Json, NO_CONTENT, type Response } from '../../../../model/logical/request.ts';
 import { inAncestors } from '../../../../model/namespaces/lineage.ts';
 import { putJson } from '../../../../storage/barrier/json-entry.ts';
@@ -26,6 +25,20 @@ import { newSecret } from './new-secret.ts';
 import type { MfaCall } from './passcode.ts';
 
 type Given = Fields<typeof mfaTotpMethods>;
+
+const field = rowsOf(mfaTotpMethods.fields);
+
+/** The `vault` names are those of the protobuf schema. */
+export const METHOD_FIELDS = {
+  issuer: field('issuer', { vault: SAME }),
+  keyBytes: field('key_size', { vault: 'keyBytes' }),
+  qrPixels: field('qr_size', { vault: 'qrPixels' }),
+  attemptsMax: field('max_validation_attempts', {
+    vault: 'attemptsMax',
+    parse: (count) => count || mfaTotpMethods.fields.max_validation_attempts.default,
+  }),
+  selfEnrollment: field('enable_self_enrollment', { vault: 'selfEnrollment' }),
+};
 
 /** The maximum number of methods. A list reads all of them in one transaction. */
 const METHODS_MAX = 1024;
