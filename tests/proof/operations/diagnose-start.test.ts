@@ -14,9 +14,9 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ServerProcess, serverHome } from '../../../server/src/testing/server-process.ts';
+import { staticSeal } from '../../../tools/cluster/builder.ts';
 import { runCli } from '../../../tools/cluster/cli.ts';
 import { freePort } from '../../../tools/cluster/ports.ts';
-import { staticSeal } from '../../acceptance/site.ts';
 
 /** In `config`, DATA is the storage directory and PORT the port of the listener. Without a `refusal`, the server starts. */
 type SetUp = {

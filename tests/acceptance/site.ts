@@ -1,1 +1,0 @@
-export { staticSeal } from '../../tools/cluster/builder.ts';
