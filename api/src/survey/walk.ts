@@ -253,7 +253,8 @@ async function siteOf(
     .filter((node) => cluster_id === '' || (node.cluster_id ?? cluster_id) === cluster_id);
   const hasAllNodes = all.length > 0 && nodes.length === all.length;
   const representative = nodes.find(({ state }) => state === 'active') ?? nodes.find(isUp);
-  const setId = status?.cluster_id ?? candidate.set_id;
+  // A cached ID may be older than a new setup of replication, which a secondary would have joined.
+  const setId = status?.cluster_id ?? (representative?.role === 'secondary' ? undefined : candidate.set_id);
   const hasLeft = candidate.state === 'left' || (!isAsked && isOtherSet(representative?.set_id, setId));
   // The topology also counts a DR secondary that only the replication link reaches.
   const reportedState = candidate.serves ? candidate.state : (listed?.state ?? candidate.state);

@@ -143,10 +143,14 @@ async function queryKnown(call: BaseCall, client: Client): Promise<WhoServes | u
  */
 async function observeAnyNode(client: Client, site: KnownSite): Promise<ObservedCluster> {
   const others = (site.nodes ?? []).filter((address) => address !== site.api_address);
-  const all = await Promise.all([
-    observe(client, site, site.set_id),
-    ...others.map((api_address) => observe(client, { ...site, api_address }, site.set_id)),
-  ]);
+  const observeAt = async (api_address: string) => {
+    const seen = await observe(client, { ...site, api_address }, site.set_id);
+    // The cached ID may be older than a new setup of replication, so it counts only against a cluster that serves.
+    return seen.state === 'left' && !seen.serves
+      ? observe(client, { ...site, api_address }, undefined)
+      : seen;
+  };
+  const all = await Promise.all([observeAt(site.api_address), ...others.map(observeAt)]);
   return all.find(({ state }) => state !== 'unreachable' && state !== 'sealed') ?? all[0];
 }
 

@@ -163,4 +163,9 @@ test('a primary that leads another replication set has left, also for a node tha
   assert.match(await dr('serving'), /serves now, outside this replication set/);
   for (const route of [`${DR}/status`, `${DR}/serving`, HEALTH]) b.answer(route, 'hang-up');
   assert.match(await dr('status'), /serves now, outside this .*^Problem: +a has left this replication set/ms);
+
+  // Replication was set up again since the cache was written.
+  a.answer(HEALTH, healthIn('other', 'secondary'));
+  a.answer(`${DR}/status`, json({ data: { mode: 'secondary', cluster_id: 'other' } }));
+  for (const command of ['status', 'serving']) assert.doesNotMatch(await dr(command), /\bleft\b/);
 });
