@@ -3,7 +3,7 @@ import { Memory } from '../base/memory.ts';
 import { Refusal } from '../base/refusal.ts';
 import { callerOf } from '../model/logical/caller.ts';
 import type { Caller } from '../model/logical/context.ts';
-import { lookupToken } from '../model/tokens/lookup.ts';
+import { storedToken } from '../model/tokens/lookup.ts';
 import type { BackupDeps } from './deps.ts';
 
 const PUT_BACK = 'sys/replication/dr/put-back';
@@ -36,7 +36,7 @@ export async function tokenOutcome(
   const { tokenText } = caller;
   const restored = await barrier
     .read(async (tx) => {
-      const entry = await lookupToken(tx, { env, cipher: barrier.cipher }, tokenText);
+      const entry = await storedToken(tx, { env, cipher: barrier.cipher }, tokenText);
       return entry && callerOf(tx, new Memory(), entry, tokenText, env);
     })
     .catch((error: unknown) => {

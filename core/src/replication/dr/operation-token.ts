@@ -15,7 +15,7 @@ import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
 import type { AccessRequest, Acl } from '../../model/policy/acl.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
-import { lookupToken } from '../../model/tokens/lookup.ts';
+import { storedToken } from '../../model/tokens/lookup.ts';
 import { isBatchText } from '../../model/tokens/token-text.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
@@ -113,7 +113,7 @@ export async function authorizeDrOperation(
   if (!batch && !request.serviceTokens && !FOR_ALL_TOKENS.has(question.path)) throw permissionDenied();
   const deps: TokenDeps = { env, cipher: barrier.cipher };
   return barrier.read(async (tx) => {
-    const entry = await lookupToken(tx, deps, token);
+    const entry = await storedToken(tx, deps, token);
     if (entry === undefined) throw invalidToken();
     const { boundCidrs } = entry;
     // An attacker who has stolen the token does not learn that it is valid.
@@ -149,7 +149,7 @@ export async function mayReadStatus(
   // Its holder has promoted this cluster, and reads the report.
   if (isPrimary && (await isOperationToken(barrier, env, token, SPENT_TOKEN_KEY))) return true;
   return barrier.read(async (tx) => {
-    const entry = await lookupToken(tx, { env, cipher: barrier.cipher }, token);
+    const entry = await storedToken(tx, { env, cipher: barrier.cipher }, token);
     if (entry === undefined || entry.namespace !== undefined || entry.numUses !== 0) return false;
     if (entry.boundCidrs.length > 0 && !inRanges(remoteAddress, entry.boundCidrs)) return false;
     // It refuses the token of a disabled entity.

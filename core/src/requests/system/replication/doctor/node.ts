@@ -7,7 +7,7 @@ import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replicat
 import { Refusal } from '../../../../base/refusal.ts';
 import { callerOf } from '../../../../model/logical/caller.ts';
 import type { Caller } from '../../../../model/logical/context.ts';
-import { lookupToken } from '../../../../model/tokens/lookup.ts';
+import { storedToken } from '../../../../model/tokens/lookup.ts';
 import { dialAddress } from '../../../../replication/link/enroll/address.ts';
 import {
   hasPortableToken,
@@ -55,7 +55,7 @@ export async function nodesOf({ ha, raft }: Core): Promise<readonly NodeAddresse
 
 function callerOfToken(core: Core, token: string): Promise<Caller | undefined> {
   return core.store.read(async (tx) => {
-    const entry = await lookupToken(tx, tokenDeps(core), token);
+    const entry = await storedToken(tx, tokenDeps(core), token);
     try {
       return entry && (await callerOf(tx, core.memory, entry, '', core.env));
     } catch (error) {
