@@ -3,6 +3,7 @@ import hooks from 'node:async_hooks';
 import { enableCompileCache } from 'node:module';
 import { join, resolve } from 'node:path';
 import { forbidRealIo } from './memory-only.ts';
+import { familyOf, signalIfAlive } from './processes.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -21,3 +22,8 @@ hooks.createHook = (callbacks) => createHook({ ...callbacks, trackPromises: fals
 await import('node:test');
 const tier = process.env['HOLDFAST_TEST_TIER'];
 if (tier !== 'system') forbidRealIo({ mayStartProcesses: tier === 'slow' });
+// An error before the first test ends the process without its `after` hooks.
+else
+  process.on('uncaughtExceptionMonitor', () => {
+    for (const pid of familyOf(process.pid).slice(1)) signalIfAlive(pid, 'SIGKILL');
+  });

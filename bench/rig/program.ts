@@ -1,3 +1,4 @@
+/** A peer without Vault's API that listens for HTTPS, on the server's core and with the same kind of certificate. */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { callApi } from '../../tools/cluster/api.ts';

@@ -1,3 +1,4 @@
+/** An in-memory AWS account behind a socket, with scripted faults. It treats every request as coming from its root user. */
 import { createServer, type RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { textAt } from '@holdfast/core/base/parsed';

@@ -1,3 +1,4 @@
+/** Debian's PostgreSQL, MariaDB and Redis, each started for one test file, behind one interface. All offer TLS. */
 import { chownSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';

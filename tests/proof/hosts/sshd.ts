@@ -1,3 +1,4 @@
+/** Debian's sshd on loopback. In a mount namespace it has its own accounts and PAM rules, so the machine keeps its own. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cleanup } from '../../../tools/cluster/builder.ts';

@@ -1,3 +1,4 @@
+/** Debian's OpenLDAP and Samba's domain controller, each on loopback for one test file. */
 import { randomInt } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

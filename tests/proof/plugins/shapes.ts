@@ -1,3 +1,4 @@
+/** The DR pairs that a snapshot of Vault is restored into. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ON_CALL, ON_CALL_POLICY } from '@holdfast/api/operator-policies';

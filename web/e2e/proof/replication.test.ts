@@ -26,12 +26,10 @@ const lisbon = await pair.site('lisbon');
 await pair.a.must('POST', 'sys/replication/dr/primary/enable', {});
 const a = await pair.visit(pair.a);
 await logIn(a, pair.a.rootToken, { stay: true });
+/** Logged in until it is a secondary. */
 const b = await pair.visitAsRoot(pair.b);
 
 describe('replication', () => {
-  /** At the primary, logged in. */
-  /** At the secondary, logged in until it is one. */
-
   async function addSecondary(id: string, ttl?: string): Promise<void> {
     await a.go('/replication/dr/secondaries/add');
     await a.fill(/^Secondary ID/, id);

@@ -1,3 +1,4 @@
+/** Derives why a namespace cannot be used from the result of any read in it. Pure. */
 import { messageOf } from '@holdfast/api/values';
 import { hasStatus } from './server-error.ts';
 import type { ReadResult } from './use-read.ts';

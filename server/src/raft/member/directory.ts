@@ -1,3 +1,7 @@
+/**
+ * The files of a Raft cluster member in `<path>/raft` (docs/formats/raft-directory.md): etcd's data, and `member.json` with the
+ * node's credentials and its copy of the registry, which is the cluster's list of nodes.
+ */
 import { hash } from 'node:crypto';
 import { chmod, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,3 +1,7 @@
+/**
+ * Stores the registry, the cluster's list of nodes, in etcd. Reads are linearizable, and every change is a compare-and-swap. The
+ * roster is this node's own copy.
+ */
 import { hash } from 'node:crypto';
 import type { Signal } from '@holdfast/core/base/env';
 import { Fault } from '@holdfast/core/base/refusal';

@@ -1,3 +1,11 @@
+/**
+ * Finds the writable host of a database. A dead machine sends nothing, not even a refusal, so attempts are staggered and no host
+ * delays the others for long. All connections to one address share the result: they leave a replaced host together, without each
+ * waiting for its own timeout.
+ *
+ * A former primary that returns unfenced is writable too, and lacks the writes since the failover. Each promotion begins a higher
+ * timeline. So a process never moves to a lower one, and does not begin while two hosts are writable on different ones.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { hostPortText } from '../../config/address.ts';

@@ -1,3 +1,4 @@
+/** A new user, role or the like of an auth method. */
 import { itemExists } from '../../api/item-exists.ts';
 import { ButtonLink } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';

@@ -1,3 +1,4 @@
+/** A new client, provider, scope, assignment or key. */
 import { itemExists } from '../../api/item-exists.ts';
 import { useDenial } from '../../api/use-denial-reason.ts';
 import { warningsStore } from '../../cluster/watch.ts';
