@@ -12,12 +12,13 @@ import { callerOf } from '../model/logical/caller.ts';
 import type { Json } from '../model/logical/request.ts';
 import { descend } from '../model/namespaces/registry.ts';
 import { lookupToken } from '../model/tokens/lookup.ts';
-import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { snapshotOf } from '../replication/testing/snapshot.ts';
 import { type Core, tokenDeps } from '../requests/kernel/core.ts';
 import { GRANT_RENEW_MS } from '../requests/workers/publisher.ts';
 import { inNamespace } from '../storage/barrier/namespace-view.ts';
 import { RaftNodes } from '../testing/raft-nodes.ts';
 import { Regions } from '../testing/regions.ts';
+import { restoreOn } from '../testing/restore.ts';
 import { sitesWithWorkers } from '../testing/served.ts';
 import { SeveralNodes } from '../testing/several-nodes.ts';
 import { PERFORMANCE, Sites } from '../testing/sites.ts';
@@ -235,18 +236,11 @@ test('the workers of an active and a standby Raft node decide as without a cache
     'raft',
   ).prepare();
   const first = await trial.check('before the snapshot');
-  const file = fileOf(await nodes.settle(snapshotOf(core)));
+  const snapshot = await nodes.settle(snapshotOf(core));
   await trial.run();
   assert.notDeepEqual(await trial.check('before the restore'), first);
   const restore = async (revivesCredentials: boolean) => {
-    await nodes.settle(
-      core.replication.restore({
-        file,
-        force: false,
-        revivesCredentials,
-        seal: (swap) => core.seal.seal(swap),
-      }),
-    );
+    await nodes.settle(restoreOn(active, snapshot, { revivesCredentials }));
     await serving();
     return trial.check('after the restore');
   };

@@ -3,24 +3,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../base/bytes.ts';
 import { unreachableOutside } from '../base/testing/outside.ts';
-import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
+import { type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { storingEdge } from '../testing/backup-edge.ts';
 import { firstSet } from '../testing/put-back.ts';
+import { restoreOn } from '../testing/restore.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
+import { tokenOf } from '../testing/tokens.ts';
 import { witnessedPair } from '../testing/witnessed-pair.ts';
 
+const PLAIN = { policies: ['default'] };
 const copyOf = async (site: Site) => (await site.read('sys/seal-status')).at('copy');
 const isFenced = (site: Site) => site.vault.core.replication.fenced();
 const replace = (sites: Sites, site: Site) => sites.settle(site.send('update', `${DR}/replace-original`));
 
-function restore(sites: Sites, site: Site, snapshot: Snapshot, replacesOriginal = false): Promise<unknown> {
-  const { replication, seal } = site.vault.core;
-  const file = fileOf(snapshot);
-  return sites.settle(
-    replication.restore({ file, force: true, replacesOriginal, seal: (swap) => seal.seal(swap) }),
-  );
-}
+const restore = (sites: Sites, site: Site, snapshot: Snapshot, replacesOriginal = false) =>
+  sites.settle(restoreOn(site, snapshot, { force: true, replacesOriginal }));
 
 async function unseal(sites: Sites, site: Site): Promise<void> {
   await sites.settle(site.write('sys/unseal', { key: site.keys.unseal }));
@@ -177,7 +175,7 @@ test('the copy of a cluster without replication asks its API, and does not mista
 for (const role of ['secondary', 'former primary'] as const)
   test(`when a ${role} that has left rejoins, only its revocations from before count`, async () => {
     const { sites, a, b, clock } = await Sites.pair();
-    const token = (await a.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
+    const token = await tokenOf(a, PLAIN);
     await sites.part(a, b);
     const [left, primary] = role === 'secondary' ? [b, a] : [a, b];
     await sites.settle(b.operate(role === 'secondary' ? 'disable' : 'promote'));
@@ -197,8 +195,6 @@ for (const role of ['secondary', 'former primary'] as const)
     );
   });
 
-const tokenOf = async (site: Site) =>
-  (await site.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
 const lives = async (site: Site, token: string) =>
   (await site.send('update', 'auth/token/lookup', { token })).status === 200;
 const unapplied = async (site: Site) =>
@@ -212,7 +208,7 @@ async function drop(sites: Sites, keeper: Site) {
 
 test('what a cluster revoked after it left holds back its set, until an operator repeats it or puts it back', async () => {
   const { sites, a, b, clock } = await Sites.pair();
-  const token = await tokenOf(a);
+  const token = await tokenOf(a, PLAIN);
   const accessor = (await a.write('auth/token/lookup', { token })).text('data.accessor');
   await a.write('sys/policies/acl/app', { policy: 'path "kv/*" { capabilities = ["read"] }' });
   await sites.part(a, b);
@@ -249,7 +245,7 @@ for (const role of ['secondary', 'former primary'] as const)
       await sites.settle(site.write('sys/policies/acl/app', { policy: rules.join('\n') }));
     };
     await restrict(a, 'first', 'x', 'y', 'z');
-    const [lost, rehearsed] = [await tokenOf(a), await tokenOf(a)];
+    const [lost, rehearsed] = [await tokenOf(a, PLAIN), await tokenOf(a, PLAIN)];
     await sites.part(a, c);
     await sites.settle(a.write('auth/token/revoke', { token: lost }));
     await restrict(a, 'second', 'x', 'y');
@@ -282,7 +278,7 @@ for (const role of ['secondary', 'former primary'] as const)
 
 test("the original repeats none of a rehearsal's revocations when the copy rejoins it", async () => {
   const { sites, a, b, clock } = await Sites.pair();
-  const token = (await a.write('auth/token/create', { policies: ['default'] })).text('auth.client_token');
+  const token = await tokenOf(a, PLAIN);
   const { spare } = await spareOf(sites, a, [a, b]);
   await sites.settle(spare.write('auth/token/revoke', { token }));
   await sites.settle(spare.write('kv/data/test', { data: { v: 1 } }));

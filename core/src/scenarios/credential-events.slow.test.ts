@@ -7,6 +7,7 @@ import { ldapWorld } from '../testing/backends/directory.ts';
 import { eventPolicy, type Listener, subscribe } from '../testing/events.ts';
 import { Regions } from '../testing/regions.ts';
 import { DR, Sites } from '../testing/sites.ts';
+import { tokenOf, tokenWith } from '../testing/tokens.ts';
 
 const OPERATOR = { headers: { 'user-agent': 'vso/1.4.1' } };
 
@@ -27,10 +28,7 @@ async function setUp() {
     listen: (type: string, request: Partial<Request> = {}) =>
       subscribe(a.vault, clock, type, { token: a.keys.root, ...request }),
     issue: async (namespace = '') => (await a.read(`${namespace}db/creds/r`)).text('lease_id'),
-    async tokenWith(name: string, policy: string) {
-      await a.write(`sys/policy/${name}`, { policy });
-      return (await a.write('auth/token/create', { policies: [name] })).text('auth.client_token');
-    },
+    tokenWith: (name: string, policy: string) => tokenWith(a, name, policy),
   };
 }
 
@@ -118,11 +116,7 @@ test("the operator's policy needs no list for leases, and with Vault's semantics
   await a.write('sys/policies/acl/reader', { policy: denial.replaceAll('deny', 'read'), semantics: 'vault' });
   const listeners = [];
   for (const policies of [['own', 'reader'], ['migrated'], ['migrated', 'deny']])
-    listeners.push(
-      await listen('*', {
-        token: (await a.write('auth/token/create', { policies })).text('auth.client_token'),
-      }),
-    );
+    listeners.push(await listen('*', { token: await tokenOf(a, { policies }) }));
   const lease_id = await issue();
   await a.write('sys/leases/revoke', { lease_id });
   const revoked = `lease/revoked sys/leases/${lease_id}`;

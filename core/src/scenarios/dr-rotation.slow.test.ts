@@ -6,11 +6,10 @@ import { ROOT_KEY_ENTRIES } from '../storage/barrier/barrier.ts';
 import type { VolumeDisk } from '../storage/engine/testing/memory-volume.ts';
 import { dropWal, rootKeyCheck, rootKeyOf, rotate } from '../testing/rotations.ts';
 import { type SealedSite, SealedSites } from '../testing/sealed-sites.ts';
-import { DR, type Site, Sites } from '../testing/sites.ts';
+import { DR, OPERATION_TOKEN, type Site, Sites } from '../testing/sites.ts';
 import { isPrimary, viewOf, witnessedPair } from '../testing/witnessed-pair.ts';
 
 const LOST = /A root key rotation is missing/;
-const OPERATION_TOKEN = 'hvs.the-operation-token-of-a-test';
 
 const valueAt = async (site: Site, name: string) => (await site.read(`kv/${name}`)).at('data.value');
 

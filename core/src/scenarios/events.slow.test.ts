@@ -3,16 +3,19 @@ import { describe, test } from 'node:test';
 import { testDevice } from '../model/audit/testing/device.ts';
 import type { Json, Request } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
-import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { snapshotOf } from '../replication/testing/snapshot.ts';
 import { CATCH_UP_SECRETS_MAX, CATCH_UP_SECRETS_PER_SECOND_MAX } from '../requests/kernel/events/catch-up.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { eventPolicy, subscribe } from '../testing/events.ts';
+import { firstSet } from '../testing/put-back.ts';
 import { RecoveryWorld } from '../testing/recovery.ts';
 import { Regions } from '../testing/regions.ts';
+import { restoreOn } from '../testing/restore.ts';
 import { servedSite } from '../testing/served.ts';
 import { SeveralNodes } from '../testing/several-nodes.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
+import { logInWith, tokenOf, tokenWith } from '../testing/tokens.ts';
 
 const SECRET = { data: { password: 'hunter2' } };
 const ALL_NAMESPACES = { namespaces: ['*'] };
@@ -26,12 +29,8 @@ function at(sites: Sites, site: Site) {
     async put(...paths: string[]) {
       for (const path of paths) await site.write(path, SECRET);
     },
-    async tokenWith(name: string, policy: string, body: Json = {}, namespace = '') {
-      await site.write(`${namespace}sys/policies/acl/${name}`, { policy });
-      return (await site.write(`${namespace}auth/token/create`, { policies: [name], ...body })).text(
-        'auth.client_token',
-      );
-    },
+    tokenWith: (name: string, policy: string, body?: Json, namespace?: string) =>
+      tokenWith(site, name, policy, body, namespace),
   };
 }
 
@@ -48,15 +47,7 @@ async function setUp(...namespaces: string[]) {
 async function logIn(site: Site) {
   await site.write('sys/policies/acl/base', { policy: eventPolicy([]) });
   await site.write('sys/auth/approle', { type: 'approle' });
-  const role = {
-    role_id: 'app',
-    bind_secret_id: false,
-    token_bound_cidrs: '0.0.0.0/0',
-    token_policies: 'base',
-  };
-  await site.write('auth/approle/role/app', role);
-  const login = await site.write('auth/approle/login', { role_id: 'app' });
-  return { token: login.text('auth.client_token'), entity: login.text('auth.entity_id') };
+  return logInWith(site, 'base');
 }
 
 /** Runs every operation, and returns the events that they must cause. */
@@ -349,7 +340,7 @@ describe('who gets an event', () => {
       await create({ ttl: 2 }),
       await create({ num_uses: 2 }),
     ];
-    const child = (await a.write('auth/token/create', {}, parent)).text('auth.client_token');
+    const child = await tokenOf(a, {}, parent);
     const open = (token: string) => listen('kv*', { token });
     const [ofChild, ofRenewed, ofCounted] = [await open(child), await open(renewed), await open(counted)];
     const batch = await create({ ttl: 2, type: 'batch' });
@@ -585,8 +576,7 @@ describe('no cache stays stale', () => {
     await sites.settle(b.operate('promote', { force: true }));
     await sites.rejoin(b, a);
     const all = await at(sites, b).listen();
-    const id = (await b.read(`${DR}/put-back`)).text('data.sets.0.id');
-    await sites.settle(b.write(`${DR}/put-back/${id}`, { all: true }));
+    await sites.settle(b.write(await firstSet(b), { all: true }));
     assert.deepEqual(await all.news(), ['kv-v2/data-write kv/data/x']);
   });
 
@@ -630,12 +620,11 @@ describe('no cache stays stale', () => {
 
   test('a Merkle sync ends the subscriptions of a performance secondary', async () => {
     const { regions, a, b } = await Regions.joined();
-    const file = fileOf(await regions.settle(snapshotOf(a.vault.core)));
+    const snapshot = await regions.settle(snapshotOf(a.vault.core));
     await a.write('kv/data/x', SECRET);
     await regions.inStep(a, b);
     const [here, there] = [await at(regions, a).listen(), await at(regions, b).listen()];
-    const { replication, seal } = a.vault.core;
-    await regions.settle(replication.restore({ file, force: false, seal: (swap) => seal.seal(swap) }));
+    await regions.settle(restoreOn(a, snapshot));
     assert.deepEqual(await here.news(), ['end resync']);
     await regions.until(
       'the secret is gone',

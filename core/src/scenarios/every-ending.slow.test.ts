@@ -5,7 +5,7 @@ import type { Endpoint } from '@holdfast/api';
 import { pathInNamespace } from '../model/mounts/mount.ts';
 import { backendOf, findMount } from '../model/mounts/table.ts';
 import { HANDLERS } from '../node/handlers.ts';
-import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { snapshotOf } from '../replication/testing/snapshot.ts';
 import { createRouter } from '../requests/kernel/routing/path-router.ts';
 import {
   MORE_ENDINGS,
@@ -14,6 +14,7 @@ import {
   UNTRIED,
 } from '../requests/system/replication/testing/every-ending.ts';
 import { BEFORE, LOST, type Request, type Step } from '../requests/system/replication/testing/every-write.ts';
+import { restoreOn } from '../testing/restore.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
 import { stepRunner } from '../testing/step-runner.ts';
 
@@ -142,10 +143,9 @@ async function world() {
       ([mistake, now]) => JSON.stringify(now) !== JSON.stringify(first.get(mistake)),
     );
   const restore = async (lose?: () => Promise<unknown>) => {
-    const file = fileOf(await sites.settle(snapshotOf(a.vault.core)));
+    const snapshot = await sites.settle(snapshotOf(a.vault.core));
     await lose?.();
-    const { replication, seal } = a.vault.core;
-    await sites.settle(replication.restore({ file, force: false, seal: (swap) => seal.seal(swap) }));
+    await sites.settle(restoreOn(a, snapshot));
   };
   return { sites, a, kinds, first, changedOn, restore };
 }

@@ -11,6 +11,7 @@ import { scratchEdge } from '../testing/backup-edge.ts';
 import { emptyVault, TARGET_PLUGINS } from '../testing/convert/exported.ts';
 import { TestSource } from '../testing/convert/source.ts';
 import { type Answer, DR, type Site, Sites } from '../testing/sites.ts';
+import { tokenOf } from '../testing/tokens.ts';
 
 const SECRET = { data: { password: 'kept' } };
 const STEPS = ['start', 'snapshot', 'complete'] as const;
@@ -79,8 +80,8 @@ test('no policy grants an export, and a root token needs the key holders', async
   await a.write('sys/policies/acl/all', {
     policy: 'path "*" { capabilities = ["create", "read", "update", "delete", "sudo"] }',
   });
-  const admin = (await a.write('auth/token/create', { policies: ['all'] })).text('auth.client_token');
-  const otherRoot = (await a.write('auth/token/create')).text('auth.client_token');
+  const admin = await tokenOf(a, { policies: ['all'] });
+  const otherRoot = await tokenOf(a);
   refused(await prepare({ dry_run: true }, admin), 403, /needs a root token/);
   refused(await prepare({ quick: true }), 400, /only for a dry run/);
   const nonce = (await prepare()).text('data.nonce');
@@ -240,9 +241,7 @@ test('failed logins and denied requests store nothing during an export, so they 
   const { a, send, read, step, download } = await pair(t);
   await a.write('sys/auth/apps', { type: 'approle' });
   await a.write('auth/apps/role/web', { role_id: 'web' });
-  const limited = (await a.write('auth/token/create', { policies: ['default'], num_uses: 2 })).text(
-    'auth.client_token',
-  );
+  const limited = await tokenOf(a, { policies: ['default'], num_uses: 2 });
   const nonce = await read();
   for (let n = 0; n < 6; n++)
     refused(

@@ -13,6 +13,7 @@ import type { Json } from '../model/logical/request.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { RecoveryWorld } from '../testing/recovery.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
+import { tokenWith } from '../testing/tokens.ts';
 
 const CLOSED = [
   ...['status', 'topology'].map((name) => `sys/replication/${name}`),
@@ -157,8 +158,7 @@ test('the on-call policy recovers in place, and copies nothing to a path that ot
   const { world, a } = await RecoveryWorld.with({ payments: 'kv', 'auth/userpass': 'userpass' });
   await a.write('payments/db', { password: 'secret' });
   await a.write('sys/namespaces/bank');
-  await a.write('sys/policies/acl/on-call', { policy: ON_CALL_POLICY });
-  const onCall = (await a.write('auth/token/create', { policies: ['on-call'] })).text('auth.client_token');
+  const onCall = await tokenWith(a, 'on-call', ON_CALL_POLICY);
   const snapshot = (await world.snapshot(a)).as(onCall);
   for (const from of ['payments/', 'bank/', 'auth/userpass/', 'payments/db'])
     await assert.rejects(snapshot.recover(from, from.replace(/\/?$/, '-copy$&')), /permission denied/, from);

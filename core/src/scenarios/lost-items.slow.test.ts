@@ -4,14 +4,16 @@ import { test } from 'node:test';
 import { ROLES } from '../backends/auth/approle/role.ts';
 import { restoreNote } from '../replication/dr/restores.ts';
 import { putOwn } from '../replication/skeleton/rows.ts';
-import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
+import { snapshotOf } from '../replication/testing/snapshot.ts';
 import { ExclusiveGate } from '../storage/barrier/exclusive-gate.ts';
 import { getJson, putJson } from '../storage/barrier/json-entry.ts';
 import { AclServer, CONNECTION } from '../testing/backends/database.ts';
 import { EC, serialsOn, WEB } from '../testing/backends/pki.ts';
 import { subscribe } from '../testing/events.ts';
 import { Regions } from '../testing/regions.ts';
+import { restoreOn } from '../testing/restore.ts';
 import { DR, PERFORMANCE, type Site, Sites } from '../testing/sites.ts';
+import { tokenWith } from '../testing/tokens.ts';
 
 async function pair() {
   const { sites, a, b, clock } = await Sites.pair();
@@ -158,10 +160,10 @@ for (const isPlanned of [true, false]) {
 }
 
 /** Restores a snapshot from before `lose`. */
-async function restore<T>(sites: Sites, { vault: { core } }: Site, lose: () => Promise<T>): Promise<T> {
-  const file = fileOf(await sites.settle(snapshotOf(core)));
+async function restore<T>(sites: Sites, site: Site, lose: () => Promise<T>): Promise<T> {
+  const snapshot = await sites.settle(snapshotOf(site.vault.core));
   const lost = await lose();
-  await sites.settle(core.replication.restore({ file, force: false, seal: (swap) => core.seal.seal(swap) }));
+  await sites.settle(restoreOn(site, snapshot));
   return lost;
 }
 
@@ -231,8 +233,7 @@ test("the response reveals nothing to a tenant about another tenant's secret ID"
     await a.write(`${name}/auth/approle/role/app`, { local_secret_ids: true });
   }
   const accessor = (await a.write('payroll/auth/approle/role/app/secret-id')).at('data.secret_id_accessor');
-  await a.write('sys/policies/acl/shop', { policy: 'path "shop/*" { capabilities = ["update"] }' });
-  const token = (await a.write('auth/token/create', { policies: 'shop' })).text('auth.client_token');
+  const token = await tokenWith(a, 'shop', 'path "shop/*" { capabilities = ["update"] }');
   await sites.part(a, b);
   await sites.settle(b.operate('promote'));
   const role = 'shop/auth/approle/role/app';

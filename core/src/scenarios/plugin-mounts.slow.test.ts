@@ -13,6 +13,7 @@ import { fileOf, snapshotOf } from '../replication/testing/snapshot.ts';
 import { subscribe } from '../testing/events.ts';
 import { SeveralNodes } from '../testing/several-nodes.ts';
 import { Sites } from '../testing/sites.ts';
+import { tokenWith } from '../testing/tokens.ts';
 
 type Reply = (request: PluginRequest) => PluginReply | Promise<PluginReply>;
 
@@ -82,10 +83,7 @@ async function world(t: TestContext, safety?: Partial<SafetySettings>, config: S
       await a.read(`${path}x`);
       return hosts.get(path) ?? assert.fail('the plugin was not called');
     },
-    async tokenWith(rule: string, more: Json = {}) {
-      await a.write('sys/policy/app', { policy: `path "p/*" {\n${rule}\n}` });
-      return (await a.write('auth/token/create', { policies: ['app'], ...more })).text('auth.client_token');
-    },
+    tokenWith: (rule: string, more?: Json) => tokenWith(a, 'app', `path "p/*" {\n${rule}\n}`, more),
   };
 }
 

@@ -9,6 +9,7 @@ import { HANDLERS } from '../node/handlers.ts';
 import { accessQuestion } from '../requests/kernel/authorization/access-question.ts';
 import { IMPLIED_OPERATIONS, PATH_ALIASES } from '../requests/kernel/authorization/equivalent-paths.ts';
 import { DR, type Site, Sites } from '../testing/sites.ts';
+import { tokenOf } from '../testing/tokens.ts';
 
 const ALL = '"create", "read", "update", "delete", "list"';
 const allow = (path: string, more = '') => `path "${path}" {\ncapabilities = [${ALL}]\n${more}\n}\n`;
@@ -340,9 +341,7 @@ test('templates see the alias metadata of the own login, in service, batch and c
     assert.deepEqual(await Promise.all(tokens.map(reaches)), ['a', '', 'b']);
     if (type === 'batch') continue;
     const [parent = ''] = tokens;
-    const child = (await site.write('auth/token/create', { meta: { host: 'b' } }, parent)).text(
-      'auth.client_token',
-    );
+    const child = await tokenOf(site, { meta: { host: 'b' } }, parent);
     assert.equal(await reaches(child), 'a');
     await site.write('auth/token/revoke-orphan', { token: parent });
     assert.equal(await reaches(child), '');

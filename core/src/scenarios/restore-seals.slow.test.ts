@@ -4,6 +4,7 @@ import { text } from '../base/bytes.ts';
 import { testRequest } from '../model/logical/testing/request.ts';
 import { fileOf, type Snapshot, snapshotOf } from '../replication/testing/snapshot.ts';
 import { TestKeyService } from '../storage/seal/testing/key-service.ts';
+import { restoreOn } from '../testing/restore.ts';
 import { type SealedSite, SealedSites, type SealKind } from '../testing/sealed-sites.ts';
 import { DR } from '../testing/sites.ts';
 
@@ -16,12 +17,8 @@ async function lostCluster(kind: SealKind) {
   return { sites, a, snapshot };
 }
 
-function restore(sites: SealedSites, site: SealedSite, snapshot: Snapshot, force: boolean): Promise<unknown> {
-  const { replication, seal } = site.vault.core;
-  return sites.settle(
-    replication.restore({ file: fileOf(snapshot), force, seal: (swap) => seal.seal(swap) }),
-  );
-}
+const restore = (sites: SealedSites, site: SealedSite, snapshot: Snapshot, force: boolean) =>
+  sites.settle(restoreOn(site, snapshot, { force }));
 
 async function hasData(site: SealedSite): Promise<boolean> {
   return (await site.read('kv/app')).at('data.value') === 'kept';

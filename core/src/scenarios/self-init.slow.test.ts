@@ -13,6 +13,7 @@ import { markFinished, markUnfinished } from '../storage/seal/self-init-marker.t
 import { storingEdge } from '../testing/backup-edge.ts';
 import { SealedSites } from '../testing/sealed-sites.ts';
 import { DR, PERFORMANCE, type Site } from '../testing/sites.ts';
+import { tokenWith } from '../testing/tokens.ts';
 
 const INIT = 'sys/rotate/recovery/init';
 const NUMBERS = { secret_shares: 3, secret_threshold: 2 };
@@ -34,11 +35,6 @@ async function unfinished(sites: SealedSites) {
   return { a, finish: () => a.vault.core.store.transact(async (tx) => markFinished(tx)) };
 }
 
-async function tokenWith(site: Site, name: string, policy: string, namespace = ''): Promise<string> {
-  await site.write(`${namespace}sys/policies/acl/${name}`, { policy });
-  return (await site.write(`${namespace}auth/token/create`, { policies: [name] })).text('auth.client_token');
-}
-
 test('only an unfinished storage uses a feature that earlier versions refuse', async () => {
   const sites = new SealedSites();
   const a = await sites.site('a', 'auto');
@@ -57,7 +53,7 @@ test('the first recovery keys need sudo in the root namespace, also after a fail
   await selfInitWith(sites, a, 'auth/token/create-orphan');
   await a.write('sys/namespaces/team');
   const admin = await tokenWith(a, 'admin', ADMIN_POLICY);
-  const tenant = await tokenWith(a, 'admin', ADMIN_POLICY, 'team/');
+  const tenant = await tokenWith(a, 'admin', ADMIN_POLICY, {}, 'team/');
   const onCall = await tokenWith(a, 'on-call', ON_CALL_POLICY);
   const noSudo = await tokenWith(a, 'no-sudo', 'path "*" { capabilities = ["update"] }');
   const send = (site: Site, token: string, path = INIT) =>

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Site, Sites } from '../testing/sites.ts';
+import { tokenOf } from '../testing/tokens.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 
@@ -25,10 +26,7 @@ const lookUp = (site: Site, token: string) => site.send('read', 'auth/token/look
 
 test('the server returns to the right time, and tokens of the wrong one keep their TTL and its maximum', async () => {
   const { a, clock, correct } = await ahead();
-  const create = async (more = {}) =>
-    (await a.write('auth/token/create', { ttl: '20s', policies: ['default'], ...more })).text(
-      'auth.client_token',
-    );
+  const create = (more = {}) => tokenOf(a, { ttl: '20s', policies: ['default'], ...more });
   const capped = await create({ explicit_max_ttl: '20s' });
   const tokens = [capped, await create(), await create({ type: 'batch' })];
   await correct();

@@ -13,6 +13,7 @@ import { NO_BACKUP_EDGE } from './backup-edge.ts';
 import { Regions } from './regions.ts';
 import type { Answer, Site } from './sites.ts';
 import { openStore } from './stores.ts';
+import { tokenWith } from './tokens.ts';
 
 const RECOVER = 'sys/recovery/recover';
 
@@ -65,10 +66,7 @@ export class RecoveryWorld extends Regions {
       })
       .join('\n');
     const name = `p${site.vault.core.barrier.ledger.head().index}`;
-    await site.write(`${namespace}sys/policies/acl/${name}`, { policy });
-    return (await site.write(`${namespace}auth/token/create`, { policies: [name] })).text(
-      'auth.client_token',
-    );
+    return tokenWith(site, name, policy, {}, namespace);
   }
 }
 

@@ -18,7 +18,8 @@ function fails(source: string, where: string, message: RegExp): void {
   );
 }
 
-const value = (source: string) => toPlainJson(parseHcl(source));
+/** With the usual prototypes, for comparison. */
+const value = (source: string) => structuredClone(toPlainJson(parseHcl(source)));
 
 test('values of every kind are read', () => {
   const source = `
@@ -33,7 +34,7 @@ test('values of every kind are read', () => {
     object = { a = 1, b = 2 }
     empty = {}
   `;
-  assert.deepEqual(JSON.parse(JSON.stringify(value(source))), {
+  assert.deepEqual(value(source), {
     text: 'a\tb"c\\éAA',
     int: -12,
     hex: 31,
@@ -49,7 +50,7 @@ test('values of every kind are read', () => {
 
 test('the three kinds of comments are skipped, also between tokens', () => {
   const source = '# one\n// two\na /* in\nside */ = /**/ 1 # end\n/* b = 2 */';
-  assert.deepEqual({ ...(value(source) as object) }, { a: 1 });
+  assert.deepEqual(value(source), { a: 1 });
 });
 
 test('blocks carry their labels, and repeat', () => {
@@ -66,27 +67,24 @@ test('blocks carry their labels, and repeat', () => {
 
 test('an interpolation is kept as it is written, with quotes and line breaks inside', () => {
   const text = ['x$', '{f("{}", {\n})}y'].join('');
-  assert.deepEqual({ ...(value(`a = "${text}"`) as object) }, { a: text });
+  assert.deepEqual(value(`a = "${text}"`), { a: text });
 });
 
 test('heredocs keep their lines; the indented form loses the indentation of its closing marker', () => {
-  assert.deepEqual(
-    { ...(value('a = <<EOF\n  one\n\ttwo "x" \\n\nEOF\nb = 1') as object) },
-    {
-      a: '  one\n\ttwo "x" \\n\n',
-      b: 1,
-    },
-  );
-  assert.deepEqual({ ...(value('a = <<-E1\n    one\n      two\n    E1') as object) }, { a: 'one\n  two\n' });
-  assert.deepEqual({ ...(value('a = <<-E1\n  one\n    two\n    E1') as object) }, { a: '  one\n    two\n' });
+  assert.deepEqual(value('a = <<EOF\n  one\n\ttwo "x" \\n\nEOF\nb = 1'), {
+    a: '  one\n\ttwo "x" \\n\n',
+    b: 1,
+  });
+  assert.deepEqual(value('a = <<-E1\n    one\n      two\n    E1'), { a: 'one\n  two\n' });
+  assert.deepEqual(value('a = <<-E1\n  one\n    two\n    E1'), { a: '  one\n    two\n' });
 });
 
 test('white space after the markers of a heredoc is ignored, and other text is named', () => {
   for (const blank of [' ', '\t', ' \r', '\u00a0']) {
     const source = `a = <<-EOT${blank}\n  one \n  EOT${blank}\nb = <<EOT\ntwo\nEOT\n`;
-    assert.deepEqual({ ...(value(source) as object) }, { a: 'one \n', b: 'two\n' });
+    assert.deepEqual(value(source), { a: 'one \n', b: 'two\n' });
   }
-  assert.deepEqual({ ...(value('a = <<EOT\r\none\r\nEOT\r\n') as object) }, { a: 'one\n' });
+  assert.deepEqual(value('a = <<EOT\r\none\r\nEOT\r\n'), { a: 'one\n' });
   assert.throws(() => parseHcl('a = <<EOT # text\nEOT'), /nothing after it on its line/);
 });
 
@@ -156,16 +154,13 @@ test('JSON gives the same tree of blocks', () => {
 });
 
 test('JSON sources: escapes, numbers, null fields, and errors with their position', () => {
-  assert.deepEqual(
-    { ...(value('{"a":"\\u00e9\\n","b":-1.5e2,"c":null,"d":true,"e":[]}') as object) },
-    {
-      a: 'é\n',
-      b: -150,
-      d: true,
-      e: [],
-    },
-  );
-  assert.deepEqual({ ...(value('{"a":[1,],}') as object) }, { a: [1] }, 'a comma may end a list, as in HCL');
+  assert.deepEqual(value('{"a":"\\u00e9\\n","b":-1.5e2,"c":null,"d":true,"e":[]}'), {
+    a: 'é\n',
+    b: -150,
+    d: true,
+    e: [],
+  });
+  assert.deepEqual(value('{"a":[1,],}'), { a: [1] }, 'a comma may end a list, as in HCL');
   fails('{,}', '1:2', /a string/);
   fails('{"a" 1}', '1:6', /":"/);
   fails('{"a":1} x', '1:9', /end of the source/);
@@ -188,12 +183,12 @@ test('a key that is assigned twice gives both items, and is found', () => {
 });
 
 test('a byte-order mark is ignored', () => {
-  assert.deepEqual({ ...(value('\uFEFFa = 1') as object) }, { a: 1 });
-  assert.deepEqual({ ...(value('\uFEFF{"a": 1}') as object) }, { a: 1 });
+  assert.deepEqual(value('\uFEFFa = 1'), { a: 1 });
+  assert.deepEqual(value('\uFEFF{"a": 1}'), { a: 1 });
 });
 
 test('a key called __proto__ is a key like any other', () => {
-  const out = value('{"__proto__": {"x": 1}}') as Record<string, unknown>;
+  const out = toPlainJson(parseHcl('{"__proto__": {"x": 1}}')) as Record<string, unknown>;
   assert.deepEqual(Object.keys(out), ['__proto__']);
   assert.equal(({} as Record<string, unknown>)['x'], undefined);
 });

@@ -33,6 +33,11 @@ async function chainNames(
   return wrong ?? chains.map((chain) => chain.map(({ subjectNames }) => subjectNames.commonName).join(' '));
 }
 
+/** `chainNames` of a new leaf, `CN=x`, with its issuer as the only intermediate. */
+async function chainsBelow(issuer: TestCertificate, root: TestCertificate, options = {}): Promise<unknown> {
+  return chainNames(await certify('CN=x', { issuer, ...options }), issuer === root ? [] : [issuer], [root]);
+}
+
 test('every field that logins need is parsed from a certificate', async () => {
   const issuer = await certify('CN=Root', { authority: { pathLength: 3 } });
   const holder = await certify('CN=first+CN=last,OU=ops,OU=dev', {
@@ -101,12 +106,9 @@ test('a chain needs its intermediates, and CAs that may sign', async () => {
     'too many intermediates for path length constraint',
   );
   const mute = await certify('CN=mute', { issuer: root, authority: { mayNotSign: true } });
-  assert.equal(
-    await chainNames(await certify('CN=x', { issuer: mute }), [mute], [root]),
-    'invalid CA certificate',
-  );
+  assert.equal(await chainsBelow(mute, root), 'invalid CA certificate');
   const person = await certify('CN=person', { issuer: root });
-  assert.deepEqual(await chainNames(await certify('CN=x', { issuer: person }), [person], [root]), []);
+  assert.deepEqual(await chainsBelow(person, root), []);
   // The same name, and another key.
   const impostor = await certify('CN=root', { authority: {} });
   assert.deepEqual(await chainNames(await certify('CN=x', { issuer: impostor }), [], [root]), []);
@@ -123,14 +125,14 @@ test('every certificate in a chain must be within its validity period and allow 
   const early = await certify('CN=early', { issuer: root, from: now + 60_000 });
   assert.match(String(await chainNames(early, [], [root])), /is before 2024-01-01T00:01:00Z/);
   const over = await certify('CN=over', { authority: {}, until: now - 60_000 });
-  assert.match(String(await chainNames(await certify('CN=x', { issuer: over }), [], [over])), /has expired/);
+  assert.match(String(await chainsBelow(over, over)), /has expired/);
   const usage = 'certificate specifies an incompatible key usage';
   assert.equal(
     await chainNames(await certify('CN=server', { issuer: root, usages: [SERVER] }), [], [root]),
     usage,
   );
   const servers = await certify('CN=servers', { issuer: root, authority: {}, usages: [SERVER] });
-  assert.equal(await chainNames(await certify('CN=x', { issuer: servers }), [servers], [root]), usage);
+  assert.equal(await chainsBelow(servers, root), usage);
   const odd = await certify('CN=odd', {
     issuer: root,
     extensions: { '1.2.3': utf8('x') },
@@ -151,8 +153,7 @@ test('a CA signs only for the names that its constraints permit', async () => {
     extensions: { '2.5.29.30': element(SEQUENCE, permitted, excluded) },
     critical: ['2.5.29.30'],
   });
-  const allowed = async (names: object) =>
-    Array.isArray(await chainNames(await certify('CN=x', { issuer: root, ...names }), [], [root]));
+  const allowed = async (names: object) => Array.isArray(await chainsBelow(root, root, names));
   const good = [
     {},
     { dns: ['example.com', 'A.Example.com'] },
@@ -235,8 +236,7 @@ test('critical policy constraints are understood and obeyed', async () => {
     },
     critical: ['2.5.29.36', '2.5.29.54'],
   });
-  const under = async (extensions = {}) =>
-    chainNames(await certify('CN=x', { issuer: middle, extensions }), [middle], [root]);
+  const under = async (extensions = {}) => chainsBelow(middle, root, { extensions });
   assert.deepEqual(await under(policy('1.2.3')), ['x middle root']);
   for (const other of [{}, policy('1.2.4'), policy('2.5.29.32.0')])
     assert.equal(await under(other), 'no explicit policy');
@@ -274,11 +274,8 @@ test('a certificate that OpenSSL leaves out of a path is in no chain', async () 
 
 test('a signature with SHA-1 counts only on a trust anchor', async () => {
   const root = await certify('CN=root', { authority: {}, hash: 'SHA-1' });
-  assert.deepEqual(await chainNames(await certify('CN=x', { issuer: root }), [], [root]), ['x root']);
-  assert.match(
-    String(await chainNames(await certify('CN=x', { issuer: root, hash: 'SHA-1' }), [], [root])),
-    /too weak/,
-  );
+  assert.deepEqual(await chainsBelow(root, root), ['x root']);
+  assert.match(String(await chainsBelow(root, root, { hash: 'SHA-1' })), /too weak/);
 });
 
 test("a cached path gives OpenSSL's results: not beyond any validity period, nor for other bytes", async () => {

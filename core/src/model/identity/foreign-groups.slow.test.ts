@@ -5,6 +5,7 @@ import { text } from '../../base/bytes.ts';
 import { Regions } from '../../testing/regions.ts';
 import { PERFORMANCE, type Site, Sites } from '../../testing/sites.ts';
 import { entriesOf, Team } from '../../testing/teams.ts';
+import { tokenOf } from '../../testing/tokens.ts';
 import { testRequest } from '../logical/testing/request.ts';
 
 const READER = 'path "kv/data/*" { capabilities = ["read"] }';
@@ -228,10 +229,7 @@ test('the mode "any" holds for a forwarded write, and a paths filter lifts no de
 test("tokens created in a descendant work only while their creator's entity does, unless they are orphans", async () => {
   const { root, red, ann, id } = await company(await new Sites().add('a'));
   await group(red, 'admins', { member_entity_ids: id, policies: 'admin' });
-  const create = async (by: Team, more = {}) =>
-    by.with(
-      (await by.write('auth/token/create', { policies: ['admin'], ...more })).text('auth.client_token'),
-    );
+  const create = async (by: Team, more = {}) => by.with(await tokenOf(by, { policies: ['admin'], ...more }));
   const child = await create(ann.in('red'));
   const tokens = [
     child,

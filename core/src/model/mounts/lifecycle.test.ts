@@ -1,44 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKENDS } from '../../backends/backends.ts';
 import { utf8 } from '../../base/bytes.ts';
 import { Refusal } from '../../base/refusal.ts';
-import { testEnv } from '../../base/testing/env.ts';
-import { mapStore } from '../../storage/engine/testing/map-store.ts';
+import { mountWorld } from '../../testing/mount-world.ts';
 import type { Json } from '../logical/request.ts';
-import { createDefaultMounts } from './builtin.ts';
 import { deleteRemovedMounts } from './deletions.ts';
-import { addMount, type MountDeps, type MountInput, moveMount, removeMount } from './lifecycle.ts';
-import { mountPrefix, mountRequestPath } from './mount.ts';
+import type { MountInput } from './lifecycle.ts';
+import { mountPrefix } from './mount.ts';
 import { backendOf, findMount, mountAt } from './table.ts';
-import { allMounts, tuneMount } from './testing/mounts.ts';
+import { allMounts } from './testing/mounts.ts';
 import type { MountTuning } from './tune.ts';
 
 const HOUR_MS = 3_600_000;
-
-async function world() {
-  const store = mapStore();
-  const env = testEnv();
-  const revoked: string[] = [];
-  const deps: MountDeps = {
-    removed: () => undefined,
-    env,
-    catalog: BACKENDS,
-    maxLeaseTtlMs: 24 * HOUR_MS,
-    revokeLeases: async (_tx, mount) => {
-      revoked.push(mountRequestPath(mount));
-    },
-  };
-  await store.transact((tx) => createDefaultMounts(tx, env));
-  const add = (path: string, type: string, more: Partial<MountInput> = {}) =>
-    store.transact((tx) => addMount(tx, deps, { table: 'mounts', path, type, ...more }));
-  const remove = (path: string, table: 'mounts' | 'auth' = 'mounts') =>
-    store.transact((tx) => removeMount(tx, deps, table, path));
-  const move = (from: string, to: string) => store.transact((tx) => moveMount(tx, deps, from, to));
-  const tune = (path: string, tuning: MountTuning) =>
-    store.transact((tx) => tuneMount(tx, deps, path, tuning));
-  return { store, env, deps, revoked, add, remove, move, tune };
-}
 
 async function refusal(work: Promise<unknown>): Promise<string> {
   try {
@@ -51,7 +24,7 @@ async function refusal(work: Promise<unknown>): Promise<string> {
 }
 
 test('every wrong mount is refused in Vault’s words and changes nothing', async () => {
-  const { store, add } = await world();
+  const { store, add } = await mountWorld();
   await add('in/use', 'kv');
   const before = store.dump();
   const paths: [string, string][] = [
@@ -108,7 +81,7 @@ test('every wrong mount is refused in Vault’s words and changes nothing', asyn
 });
 
 test('every wrong auth method is refused in Vault’s words', async () => {
-  const { add } = await world();
+  const { add } = await mountWorld();
   const cases: [string, string, Partial<MountInput>, string][] = [
     ['token', 'userpass', {}, '400 path is already in use at token/'],
     ['x', 'token', {}, '400 token credential backend cannot be instantiated'],
@@ -134,7 +107,7 @@ test('every wrong auth method is refused in Vault’s words', async () => {
 });
 
 test('aliases of kv become kv with a version', async () => {
-  const { add } = await world();
+  const { add } = await mountWorld();
   assert.deepEqual((await add('one', 'kv-v1')).options, { version: '1' });
   assert.deepEqual((await add('two', 'kv-v2')).options, { version: '2' });
   assert.equal((await add('plain', 'kv')).options, null);
@@ -145,7 +118,7 @@ test('aliases of kv become kv with a version', async () => {
 });
 
 test('lists in config may be texts with commas', async () => {
-  const { add } = await world();
+  const { add } = await mountWorld();
   const mount = await add('x', 'kv', {
     config: { audit_non_hmac_request_keys: 'a, b', passthrough_request_headers: ['X-One'] },
   });
@@ -154,7 +127,7 @@ test('lists in config may be texts with commas', async () => {
 });
 
 test('unmounting revokes leases and deletes the bytes of the mount and nothing else', async () => {
-  const { store, add, remove, revoked } = await world();
+  const { store, add, remove, revoked } = await mountWorld();
   const doomed = await add('doomed', 'kv');
   const kept = await add('kept', 'kv');
   await store.transact(async (tx) => {
@@ -172,7 +145,7 @@ test('unmounting revokes leases and deletes the bytes of the mount and nothing e
 });
 
 test('a remounted path neither gets its old data back nor loses its new data', async () => {
-  const { store, add, remove } = await world();
+  const { store, add, remove } = await mountWorld();
   const old = await add('a', 'kv');
   await store.transact(async (tx) => tx.put(`${mountPrefix(old)}v1/x`, utf8('old')));
   await remove('a');
@@ -186,7 +159,7 @@ test('a remounted path neither gets its old data back nor loses its new data', a
 });
 
 test('an interrupted deletion resumes where it stopped', async () => {
-  const { store, add, remove } = await world();
+  const { store, add, remove } = await mountWorld();
   const doomed = await add('doomed', 'kv', { local: true });
   assert.ok(mountPrefix(doomed).startsWith('local/'));
   await store.transact(async (tx) => {
@@ -211,7 +184,7 @@ test('an interrupted deletion resumes where it stopped', async () => {
 });
 
 test('unmounting a missing path succeeds, and unmounting a protected one fails', async () => {
-  const { remove, revoked } = await world();
+  const { remove, revoked } = await mountWorld();
   await remove('nothing');
   assert.equal(await refusal(remove('sys')), '400 cannot unmount "sys/"');
   assert.equal(await refusal(remove('cubbyhole/')), '400 cannot unmount "cubbyhole/"');
@@ -221,7 +194,7 @@ test('unmounting a missing path succeeds, and unmounting a protected one fails',
 });
 
 test('a moved mount keeps its data, its uuid and its accessor', async () => {
-  const { store, add, move, revoked } = await world();
+  const { store, add, move, revoked } = await mountWorld();
   const mount = await add('old/place', 'kv');
   await store.transact(async (tx) => tx.put(`${mountPrefix(mount)}v1/x`, utf8('x')));
   const moved = await move('old/place/', 'new');
@@ -235,7 +208,7 @@ test('a moved mount keeps its data, its uuid and its accessor', async () => {
 });
 
 test('every wrong move is refused in Vault’s words', async () => {
-  const { add, move } = await world();
+  const { add, move } = await mountWorld();
   await add('a', 'kv');
   await add('b', 'kv');
   await add('people', 'userpass', { table: 'auth' });
@@ -264,7 +237,7 @@ test('every wrong move is refused in Vault’s words', async () => {
 });
 
 test('tuning changes what is given and leaves the rest', async () => {
-  const { add, tune } = await world();
+  const { add, tune } = await mountWorld();
   await add('a', 'kv', { description: 'first', config: { default_lease_ttl: '1h' } });
   const { mount, warning } = await tune('a/', { maxLeaseTtl: '2h', listingVisibility: 'unauth' });
   assert.equal(warning, undefined);
@@ -280,7 +253,7 @@ test('tuning changes what is given and leaves the rest', async () => {
 });
 
 test('every wrong tuning is refused in Vault’s words and changes nothing', async () => {
-  const { store, add, tune } = await world();
+  const { store, add, tune } = await mountWorld();
   await add('one', 'kv-v1');
   await add('two', 'kv-v2');
   await add('people', 'userpass', { table: 'auth' });
@@ -321,7 +294,7 @@ test('every wrong tuning is refused in Vault’s words and changes nothing', asy
 });
 
 test('an option is set, changed, and removed by an empty string', async () => {
-  const { add, tune } = await world();
+  const { add, tune } = await mountWorld();
   await add('a', 'kv', { options: { version: '1', x: '1', y: '2' } });
   const options = async (given: Record<string, string>) =>
     (await tune('a/', { options: given })).mount.options;
@@ -337,7 +310,7 @@ test('an option is set, changed, and removed by an empty string', async () => {
 });
 
 test('a kv mount without a version is version 1', async () => {
-  const { add, tune } = await world();
+  const { add, tune } = await mountWorld();
   await add('a', 'kv');
   const { mount, warning } = await tune('a/', { options: { version: '2' } });
   assert.deepEqual(mount.options, { version: '2' });
@@ -345,7 +318,7 @@ test('a kv mount without a version is version 1', async () => {
 });
 
 test('a mount keeps what a tune or a move does not name', async () => {
-  const { add, tune, move } = await world();
+  const { add, tune, move } = await mountWorld();
   const lists = {
     audit_non_hmac_request_keys: 'a',
     audit_non_hmac_response_keys: 'b',
@@ -377,7 +350,7 @@ test('a mount keeps what a tune or a move does not name', async () => {
 });
 
 test('a move ends the leases below the old path', async () => {
-  const { add, move, revoked } = await world();
+  const { add, move, revoked } = await mountWorld();
   await add('a', 'kv');
   await add('people', 'userpass', { table: 'auth' });
   await move('a', 'team/b');
@@ -386,7 +359,7 @@ test('a move ends the leases below the old path', async () => {
 });
 
 test('a mount path is limited to half the maximum request path length', async () => {
-  const { add } = await world();
+  const { add } = await mountWorld();
   const longest = 'p'.repeat(2047);
   assert.equal((await add(longest, 'kv')).path, `${longest}/`);
   assert.equal(await refusal(add('q'.repeat(2048), 'kv')), '400 path is too long');
@@ -394,7 +367,7 @@ test('a mount path is limited to half the maximum request path length', async ()
 });
 
 test('mount config accepts only strings, numbers and lists', async () => {
-  const { add } = await world();
+  const { add } = await mountWorld();
   const { config } = await add('a', 'kv', {
     config: { default_lease_ttl: 3600, max_lease_ttl: 'system', passthrough_request_headers: ['x', 'y'] },
   });
@@ -423,13 +396,13 @@ test('mount config accepts only strings, numbers and lists', async () => {
 });
 
 test('audit keys may be tuned on every mount', async () => {
-  const { tune } = await world();
+  const { tune } = await mountWorld();
   const { mount } = await tune('sys/', { auditNonHmacRequestKeys: ['token'] });
   assert.deepEqual(mount.config.auditNonHmacRequestKeys, ['token']);
 });
 
 test('a kv mount is upgraded to versioning once, with Vault’s warning', async () => {
-  const { store, env, add, tune } = await world();
+  const { store, env, add, tune } = await mountWorld();
   await add('a', 'kv-v1');
   const first = await tune('a/', { options: { version: '2' } });
   assert.equal(

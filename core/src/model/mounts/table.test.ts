@@ -1,30 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BACKENDS } from '../../backends/backends.ts';
-import { testEnv } from '../../base/testing/env.ts';
-import { mapStore } from '../../storage/engine/testing/map-store.ts';
-import { createDefaultMounts } from './builtin.ts';
-import { addMount, type MountDeps } from './lifecycle.ts';
+import { mountWorld } from '../../testing/mount-world.ts';
 import { mountRequestPath } from './mount.ts';
 import { backendOf, findMount, mountByAccessor } from './table.ts';
 import { allMounts } from './testing/mounts.ts';
 
-async function world() {
-  const store = mapStore();
-  const env = testEnv();
-  const deps: MountDeps = {
-    removed: () => undefined,
-    env,
-    catalog: BACKENDS,
-    maxLeaseTtlMs: 1000,
-    revokeLeases: async () => undefined,
-  };
-  await store.transact((tx) => createDefaultMounts(tx, env));
-  return { store, env, deps };
-}
-
 test('a new cluster has the mounts of Vault with its descriptions', async () => {
-  const { store } = await world();
+  const { store } = await mountWorld();
   const rows = await store.read(async (tx) => [
     ...(await allMounts(tx, 'mounts')),
     ...(await allMounts(tx, 'auth')),
@@ -44,11 +26,9 @@ test('a new cluster has the mounts of Vault with its descriptions', async () => 
 });
 
 test('a path resolves to its mount and the remaining subpath', async () => {
-  const { store, deps } = await world();
-  await store.transact(async (tx) => {
-    await addMount(tx, deps, { table: 'mounts', path: 'team/a/kv', type: 'kv' });
-    await addMount(tx, deps, { table: 'auth', path: 'people', type: 'userpass' });
-  });
+  const { store, add } = await mountWorld();
+  await add('team/a/kv', 'kv');
+  await add('people', 'userpass', { table: 'auth' });
   const cases: [string, [string, string] | undefined][] = [
     ['team/a/kv/x/y', ['team/a/kv/', 'x/y']],
     ['team/a/kv/', ['team/a/kv/', '']],
@@ -75,7 +55,7 @@ test('a path resolves to its mount and the remaining subpath', async () => {
 });
 
 test('a mount is found by its accessor', async () => {
-  const { store } = await world();
+  const { store } = await mountWorld();
   await store.read(async (tx) => {
     const [first] = await allMounts(tx, 'auth');
     assert.equal((await mountByAccessor(tx, first?.accessor ?? ''))?.path, 'token/');
@@ -84,9 +64,9 @@ test('a mount is found by its accessor', async () => {
 });
 
 test('two clusters in one process never see the tables of the other', async () => {
-  const one = await world();
-  const two = await world();
-  await one.store.transact((tx) => addMount(tx, one.deps, { table: 'mounts', path: 'a', type: 'kv' }));
+  const one = await mountWorld();
+  const two = await mountWorld();
+  await one.add('a', 'kv');
   assert.equal((await one.store.read((tx) => findMount(tx, 'a/x')))?.rest, 'x');
   assert.equal(await two.store.read((tx) => findMount(tx, 'a/x')), undefined);
 });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { auditTo, openNode } from './testing/system-node.ts';
 
 async function node() {
-  const { node: made, ask } = await openNode();
+  const { node: made, ask, write } = await openNode();
   const lines: string[] = [];
   let broken = false;
   await auditTo(made, async (line) => {
@@ -12,12 +12,11 @@ async function node() {
     lines.push(line);
   });
 
-  await ask('update', 'sys/mounts/secret', { body: { type: 'kv' } });
-  await ask('update', 'sys/auth/userpass', { body: { type: 'userpass' } });
-  const policy = (name: string, hcl: string) =>
-    ask('update', `sys/policies/acl/${name}`, { body: { policy: hcl } });
+  await write('sys/mounts/secret', { type: 'kv' });
+  await write('sys/auth/userpass', { type: 'userpass' });
+  const policy = (name: string, hcl: string) => write(`sys/policies/acl/${name}`, { policy: hcl });
   const user = (name: string, body: Record<string, unknown> = {}) =>
-    ask('update', `auth/userpass/users/${name}`, { body: { password: 'correct horse', ...body } });
+    write(`auth/userpass/users/${name}`, { password: 'correct horse', ...body });
   const login = async (name: string, password = 'correct horse') => {
     const { status, body } = await made.ask('update', `auth/userpass/login/${name}`, { body: { password } });
     return { status, body, token: body.auth?.client_token ?? '' };
@@ -25,11 +24,11 @@ async function node() {
   const breakDevice = () => {
     broken = true;
   };
-  return { ...made, ask, policy, user, login, lines, breakDevice };
+  return { ...made, ask, write, policy, user, login, lines, breakDevice };
 }
 
 test('a login gives a token with the policies of the user and of its identity', async () => {
-  const { ask, policy, user, login } = await node();
+  const { ask, write, policy, user, login } = await node();
   await policy('reader', 'path "secret/a" { capabilities = ["read"] }');
   await policy('writer', 'path "secret/*" { capabilities = ["create", "update"] }');
   await user('ann', { token_policies: 'reader', token_ttl: '30m' });
@@ -40,9 +39,7 @@ test('a login gives a token with the policies of the user and of its identity', 
   assert.deepEqual(auth.metadata, { username: 'ann' });
   assert.equal(auth.lease_duration, 1800);
   const entityId = String(auth.entity_id);
-  await ask('update', 'identity/group', {
-    body: { name: 'team', policies: 'writer', member_entity_ids: entityId },
-  });
+  await write('identity/group', { name: 'team', policies: 'writer', member_entity_ids: entityId });
   const second = await login('ann');
   assert.equal(second.body.auth.entity_id, entityId);
   assert.deepEqual(second.body.auth.identity_policies, ['writer']);
@@ -63,8 +60,8 @@ test('a wrong password and an unknown user get the same response', async () => {
 });
 
 test('a changed policy holds for the very next request of a token that carries it', async () => {
-  const { ask, policy, user, login } = await node();
-  await ask('update', 'secret/a', { body: { x: 1 } });
+  const { ask, write, policy, user, login } = await node();
+  await write('secret/a', { x: 1 });
   await user('ann', { token_policies: 'p' });
   const { token } = await login('ann');
   const read = async () => (await ask('read', 'secret/a', { token })).status;
@@ -101,16 +98,16 @@ test('the default policy lets a token read its own entity and no other', async (
 });
 
 test('tokens of a disabled entity are refused until it is enabled again', async () => {
-  const { ask, user, login } = await node();
+  const { ask, write, user, login } = await node();
   await user('ann');
   const { token, body } = await login('ann');
   const path = `identity/entity/id/${body.auth.entity_id}`;
   const self = async () => (await ask('read', 'auth/token/lookup-self', { token })).status;
   assert.equal(await self(), 200);
-  await ask('update', path, { body: { disabled: true } });
+  await write(path, { disabled: true });
   assert.equal(await self(), 403);
   assert.equal((await login('ann')).status, 403);
-  await ask('update', path, { body: { disabled: false } });
+  await write(path, { disabled: false });
   assert.equal(await self(), 200);
 });
 
@@ -125,13 +122,13 @@ test('capabilities-self reports what the next request would be allowed', async (
 });
 
 test('every request has a request and a response audit line, without secrets', async () => {
-  const { ask, user, login, lines } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { ask, write, user, login, lines } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   const before = lines.length;
   await user('ann', { password: 'canary-password' });
   const { token } = await login('ann', 'canary-password');
   await login('ann', 'canary-wrong');
-  await ask('update', 'secret/a', { body: { value: 'canary-value' } });
+  await write('secret/a', { value: 'canary-value' });
   await ask('read', 'secret/a');
   await ask('read', 'secret/a', { token });
   const written = lines.slice(before).map((line) => JSON.parse(line));
@@ -157,8 +154,8 @@ test('every request has a request and a response audit line, without secrets', a
 });
 
 test('the audit line of a first login says that it created the entity', async () => {
-  const { ask, user, login, lines } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { write, user, login, lines } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   await user('ann');
   const created = async () => {
     await login('ann');
@@ -169,14 +166,14 @@ test('the audit line of a first login says that it created the entity', async ()
 });
 
 test('a request that no device could log has no effect', async () => {
-  const { ask, lines, breakDevice, barrier } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
-  const { body } = await ask('update', 'sys/audit-hash/file', { body: { input: 'secret/a' } });
+  const { write, lines, breakDevice, barrier } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
+  const { body } = await write('sys/audit-hash/file', { input: 'secret/a' });
   assert.match(String(body.data.hash), /^hmac-sha256:[0-9a-f]{64}$/);
   breakDevice();
   const count = lines.length;
   const { index } = barrier.ledger.head();
-  const refusedWrite = await ask('update', 'secret/a', { body: { x: 1 } });
+  const refusedWrite = await write('secret/a', { x: 1 });
   assert.equal(refusedWrite.status, 500);
   assert.equal(lines.length, count);
   assert.equal(barrier.ledger.head().index, index);
@@ -197,21 +194,21 @@ test('audit devices need sudo', async () => {
 });
 
 test('a token is renewed only while its user exists with the same policies', async () => {
-  const { ask, user, login } = await node();
+  const { ask, write, user, login } = await node();
   await user('ann', { token_policies: 'one,two' });
   const { token, body } = await login('ann');
   const accessor = body.auth.accessor;
   const renewals = async () => [
     await ask('update', 'auth/token/renew-self', { token }),
-    await ask('update', 'auth/token/renew', { body: { token } }),
-    await ask('update', 'auth/token/renew-accessor', { body: { accessor } }),
+    await write('auth/token/renew', { token }),
+    await write('auth/token/renew-accessor', { accessor }),
   ];
   const allRefused = async (text: string) => {
-    const before = (await ask('update', 'auth/token/lookup', { body: { token } })).body.data;
+    const before = (await write('auth/token/lookup', { token })).body.data;
     for (const { status, body: answer } of await renewals()) {
       assert.deepEqual([status, answer.errors], [400, [text]]);
     }
-    assert.deepEqual((await ask('update', 'auth/token/lookup', { body: { token } })).body.data, before);
+    assert.deepEqual((await write('auth/token/lookup', { token })).body.data, before);
   };
   for (const { status } of await renewals()) assert.equal(status, 200);
   await user('ann', { token_policies: 'two,default,one' });
@@ -223,18 +220,18 @@ test('a token is renewed only while its user exists with the same policies', asy
 });
 
 test('an entity with a reserved system policy cannot log in', async () => {
-  const { ask, user, login } = await node();
+  const { write, user, login } = await node();
   await user('ann');
   const { body } = await login('ann');
   const id = body.auth.entity_id;
-  await ask('update', `identity/entity/id/${id}`, { body: { policies: ['response-wrapping'] } });
+  await write(`identity/entity/id/${id}`, { policies: ['response-wrapping'] });
   const refused = await login('ann');
   assert.equal(refused.status, 400);
   assert.deepEqual(refused.body.errors, ['cannot assign policy "response-wrapping"']);
 });
 
 test('a renewal stays within the limits that the mount of the login has now', async () => {
-  const { ask, user, login } = await node();
+  const { ask, write, user, login } = await node();
   await user('ann');
   const { token } = await login('ann');
   const renewed = async () =>
@@ -242,12 +239,12 @@ test('a renewal stays within the limits that the mount of the login has now', as
       'lease_duration'
     ];
   assert.equal(await renewed(), 100 * 3600);
-  await ask('update', 'sys/auth/userpass/tune', { body: { max_lease_ttl: '50h' } });
+  await write('sys/auth/userpass/tune', { max_lease_ttl: '50h' });
   assert.equal(await renewed(), 50 * 3600);
 });
 
 test('a renewal uses the user’s current settings, through every endpoint', async () => {
-  const { ask, user, login } = await node();
+  const { ask, write, user, login } = await node();
   await user('ann', { token_ttl: '1h' });
   const { token, body } = await login('ann');
   const accessor = body.auth.accessor;
@@ -255,8 +252,8 @@ test('a renewal uses the user’s current settings, through every endpoint', asy
     const asked = increment === undefined ? {} : { increment };
     const answers = [
       await ask('update', 'auth/token/renew-self', { token, body: asked }),
-      await ask('update', 'auth/token/renew', { body: { token, ...asked } }),
-      await ask('update', 'auth/token/renew-accessor', { body: { accessor, ...asked } }),
+      await write('auth/token/renew', { token, ...asked }),
+      await write('auth/token/renew-accessor', { accessor, ...asked }),
     ];
     return answers.map((answer) => answer.body.auth.lease_duration);
   };
@@ -275,11 +272,11 @@ test('a renewal uses the user’s current settings, through every endpoint', asy
 });
 
 test('audit lines name the caller, the granting policy, and the user of a login', async () => {
-  const { ask, policy, user, login, tokenWith, lines } = await node();
+  const { ask, write, policy, user, login, tokenWith, lines } = await node();
   await policy('reader', 'path "secret/*" { capabilities = ["read"] }');
   await user('ann', { token_policies: 'reader' });
   const plain = await tokenWith('path "secret/*" { capabilities = ["create", "update"] }');
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   const { token, body } = await login('ann');
 
   const last = () => JSON.parse(lines.at(-1) ?? '');
@@ -310,8 +307,8 @@ test('audit lines name the caller, the granting policy, and the user of a login'
 });
 
 test('a command that ends a fence reports success, though no audit device works afterwards', async () => {
-  const { core, env, become, ask, breakDevice, lines } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { core, env, become, ask, write, breakDevice, lines } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   // As in the real server: a fenced cluster has no audit devices in use, and an active one has.
   await core.audit.stop();
   become('fenced');
@@ -330,7 +327,7 @@ test('a command that ends a fence reports success, though no audit device works 
   assert.equal(lines.length, before);
   assert.ok(env.log.lines.some((line) => JSON.stringify(line).includes(path)));
   // Active again, it refuses before it acts.
-  const { status, body } = await ask('update', path, { body: { force: true } });
+  const { status, body } = await write(path, { force: true });
   assert.equal(status, 500);
   assert.deepEqual(body.errors, ['internal error: no audit device logged the request']);
   const told = env.log.lines.filter(({ level }) => level === 'error');

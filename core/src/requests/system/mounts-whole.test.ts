@@ -7,10 +7,10 @@ import { tokenDeps } from '../kernel/core.ts';
 import { openNode, type RequestOptions } from './testing/system-node.ts';
 
 async function node() {
-  const { node: made, ask } = await openNode();
-  await ask('update', 'sys/mounts/kv', { body: { type: 'kv' } });
-  await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
-  return { ...made, ask };
+  const { node: made, ask, write } = await openNode();
+  await write('sys/mounts/kv', { type: 'kv' });
+  await write('sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  return { ...made, ask, write };
 }
 
 test('sys/mounts repeats its data beside the envelope', async () => {
@@ -35,8 +35,8 @@ test('one request is one WAL entry', async () => {
 });
 
 test('a deleted version is a 404 with an envelope and without errors', async () => {
-  const { ask } = await node();
-  await ask('update', 'secret/data/a', { body: { data: { a: 1 } } });
+  const { ask, write } = await node();
+  await write('secret/data/a', { data: { a: 1 } });
   await ask('delete', 'secret/data/a');
   const { status, body } = await ask('read', 'secret/data/a');
   assert.equal(status, 404);
@@ -54,17 +54,17 @@ test('a wrong path of a versioned mount is a 404 with a warning', async () => {
 });
 
 test('version 1 answers with a lease duration and without a lease', async () => {
-  const { ask } = await node();
-  assert.deepEqual((await ask('update', 'kv/a', { body: { ttl: '30m', a: 1 } })).status, 204);
+  const { ask, write } = await node();
+  assert.deepEqual((await write('kv/a', { ttl: '30m', a: 1 })).status, 204);
   const { body } = await ask('read', 'kv/a');
   assert.deepEqual([body.lease_id, body.lease_duration, body.renewable], ['', 1800, false]);
   assert.deepEqual(body.data, { ttl: '30m', a: 1 });
 });
 
 test('a maximum below the default of the system is the default of its mount', async () => {
-  const { ask } = await node();
-  await ask('update', 'kv/a', { body: { a: 1 } });
-  await ask('update', 'sys/mounts/kv/tune', { body: { max_lease_ttl: '1h' } });
+  const { ask, write } = await node();
+  await write('kv/a', { a: 1 });
+  await write('sys/mounts/kv/tune', { max_lease_ttl: '1h' });
   const { body } = await ask('read', 'kv/a');
   assert.equal(body.lease_duration, 3600);
 });
@@ -78,8 +78,8 @@ test('policies distinguish a create from an update', async () => {
 });
 
 test('a patch needs its own capability', async () => {
-  const { ask, tokenWith } = await node();
-  await ask('update', 'secret/data/a', { body: { data: { a: 1 } } });
+  const { ask, write, tokenWith } = await node();
+  await write('secret/data/a', { data: { a: 1 } });
   const updater = await tokenWith('path "secret/data/*" { capabilities = ["update"] }');
   const patch = (token: string) => ask('patch', 'secret/data/a', { token, body: { data: { b: 2 } } });
   assert.equal((await patch(updater)).status, 403);
@@ -99,15 +99,15 @@ test('auth methods need sudo to be changed, secrets engines do not', async () =>
 });
 
 test('disabling an auth method ends the tokens that came from it', async () => {
-  const { ask } = await node();
-  await ask('update', 'sys/auth/people', { body: { type: 'userpass' } });
-  await ask('update', 'auth/people/users/bob', { body: { password: 'correct horse' } });
-  const login = await ask('update', 'auth/people/login/bob', { body: { password: 'correct horse' } });
+  const { ask, write } = await node();
+  await write('sys/auth/people', { type: 'userpass' });
+  await write('auth/people/users/bob', { password: 'correct horse' });
+  const login = await write('auth/people/login/bob', { password: 'correct horse' });
   const token = login.body.auth.client_token;
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 200);
   assert.equal((await ask('delete', 'sys/auth/people')).status, 204);
   assert.equal((await ask('read', 'auth/token/lookup-self', { token })).status, 403);
-  assert.equal((await ask('update', 'auth/people/login/bob', { body: { password: 'x' } })).status, 404);
+  assert.equal((await write('auth/people/login/bob', { password: 'x' })).status, 404);
 });
 
 test('the preflight of the kv commands works for a token that has nothing on sys', async () => {
@@ -125,12 +125,12 @@ test('the preflight of the kv commands works for a token that has nothing on sys
 });
 
 test('the cubbyhole of a token cannot be read by root and ends with the token', async () => {
-  const { ask, tokenWith, barrier, core } = await node();
+  const { ask, write, tokenWith, barrier, core } = await node();
   const token = await tokenWith('path "cubbyhole/*" { capabilities = ["create", "read"] }');
   assert.equal((await ask('update', 'cubbyhole/a', { token, body: { mine: 1 } })).status, 204);
   assert.deepEqual((await ask('read', 'cubbyhole/a', { token })).body.data, { mine: 1 });
   assert.equal((await ask('read', 'cubbyhole/a')).status, 404);
-  await ask('update', 'auth/token/revoke', { body: { token } });
+  await write('auth/token/revoke', { token });
   assert.equal((await ask('read', 'cubbyhole/a', { token })).status, 403);
   while ((await expireDue(barrier, tokenDeps(core))) > 0);
   const left = await barrier.read((tx) => tx.scan('local/cubbyhole/', 10));
@@ -138,28 +138,26 @@ test('the cubbyhole of a token cannot be read by root and ends with the token', 
 });
 
 test('two concurrent writes create two versions', async () => {
-  const { ask } = await node();
+  const { write } = await node();
   const answers = await Promise.all(
-    Array.from({ length: 8 }, (_, n) => ask('update', 'secret/data/a', { body: { data: { n } } })),
+    Array.from({ length: 8 }, (_, n) => write('secret/data/a', { data: { n } })),
   );
   assert.deepEqual(answers.map(({ body }) => body.data.version).sort(), [1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
 test('of many writes with the same check-and-set one wins', async () => {
-  const { ask } = await node();
+  const { write } = await node();
   const answers = await Promise.all(
-    Array.from({ length: 8 }, (_, n) =>
-      ask('update', 'secret/data/a', { body: { data: { n }, options: { cas: 0 } } }),
-    ),
+    Array.from({ length: 8 }, (_, n) => write('secret/data/a', { data: { n }, options: { cas: 0 } })),
   );
   assert.equal(answers.filter(({ status }) => status === 200).length, 1);
   assert.equal(answers.filter(({ status }) => status === 400).length, 7);
 });
 
 test('of many mounts at one path one wins', async () => {
-  const { ask } = await node();
+  const { write } = await node();
   const answers = await Promise.all(
-    Array.from({ length: 5 }, () => ask('update', 'sys/mounts/race', { body: { type: 'kv' } })),
+    Array.from({ length: 5 }, () => write('sys/mounts/race', { type: 'kv' })),
   );
   assert.deepEqual(answers.map(({ status }) => status).sort(), [204, 400, 400, 400, 400]);
 });

@@ -4,14 +4,11 @@ import { deleteRemovedMounts } from '../../model/mounts/deletions.ts';
 import { mountedFixture, refused } from '../kernel/testing/mounted.ts';
 import { systemRoutes } from './routes.ts';
 
-type Table = Record<string, Record<string, unknown>>;
-
 const world = () => mountedFixture(systemRoutes);
 
 test('sys/mounts shows every mount with what clients read of it', async () => {
   const { ask } = await world();
-  const { data } = await ask('read', 'sys/mounts');
-  const table = data as Table;
+  const table = (await ask('read', 'sys/mounts')).data;
   assert.deepEqual(Object.keys(table), ['cubbyhole/', 'identity/', 'kv/', 'secret/', 'sys/']);
   const { accessor, uuid, ...secret } = table['secret/'] ?? {};
   assert.match(String(accessor), /^kv_[0-9a-f]{8}$/);
@@ -40,7 +37,7 @@ test('sys/mounts shows every mount with what clients read of it', async () => {
 
 test('sys/auth shows every auth method with its token type', async () => {
   const { ask } = await world();
-  const table = (await ask('read', 'sys/auth')).data as Table;
+  const table = (await ask('read', 'sys/auth')).data;
   assert.deepEqual(Object.keys(table), ['token/']);
   assert.equal(table['token/']?.['description'], 'token based credentials');
   assert.deepEqual(table['token/']?.['config'], {
@@ -52,14 +49,14 @@ test('sys/auth shows every auth method with its token type', async () => {
 });
 
 test('a secrets engine is mounted, used, shown and unmounted, and its bytes are gone', async () => {
-  const { ask, store } = await world();
+  const { ask, write, store } = await world();
   const body = {
     type: 'kv',
     description: 'for the team',
     options: { version: '2' },
     config: { default_lease_ttl: '1h', max_lease_ttl: '86400', listing_visibility: 'unauth' },
   };
-  assert.deepEqual(await ask('update', 'sys/mounts/team/kv', { body }), { status: 204 });
+  assert.deepEqual(await write('sys/mounts/team/kv', body), { status: 204 });
   const shown = (await ask('read', 'sys/mounts/team/kv')).data;
   assert.equal(shown['description'], 'for the team');
   assert.deepEqual(shown['config'], {
@@ -68,7 +65,7 @@ test('a secrets engine is mounted, used, shown and unmounted, and its bytes are 
     listing_visibility: 'unauth',
     max_lease_ttl: 86400,
   });
-  assert.equal((await ask('update', 'team/kv/data/x', { body: { data: { a: 1 } } })).status, 200);
+  assert.equal((await write('team/kv/data/x', { data: { a: 1 } })).status, 200);
   assert.deepEqual(await ask('delete', 'sys/mounts/team/kv'), { status: 204 });
   assert.equal((await ask('read', 'team/kv/data/x')).status, 404);
   await deleteRemovedMounts(store);
@@ -85,7 +82,7 @@ test('a missing mount gets Vault’s error text', async () => {
 });
 
 test('tune shows the settings in force and changes them', async () => {
-  const { ask } = await world();
+  const { ask, write } = await world();
   assert.deepEqual((await ask('read', 'sys/mounts/secret/tune')).data, {
     default_lease_ttl: 2_764_800,
     description: '',
@@ -94,7 +91,7 @@ test('tune shows the settings in force and changes them', async () => {
     options: { version: '2' },
   });
   const body = { default_lease_ttl: '10m', max_lease_ttl: 3600, description: 'new' };
-  assert.deepEqual(await ask('update', 'sys/mounts/secret/tune', { body }), { status: 204 });
+  assert.deepEqual(await write('sys/mounts/secret/tune', body), { status: 204 });
   assert.deepEqual((await ask('read', 'sys/mounts/secret/tune')).data, {
     default_lease_ttl: 600,
     description: 'new',
@@ -102,21 +99,21 @@ test('tune shows the settings in force and changes them', async () => {
     max_lease_ttl: 3600,
     options: { version: '2' },
   });
-  assert.deepEqual(await ask('update', 'sys/mounts/sys/tune', { body: { max_lease_ttl: '1h' } }), {
+  assert.deepEqual(await write('sys/mounts/sys/tune', { max_lease_ttl: '1h' }), {
     status: 400,
     errors: ['cannot tune parameter max_lease_ttl of sys/'],
   });
 });
 
 test('auth methods are enabled, tuned through both paths, and disabled', async () => {
-  const { ask, revoked, store } = await world();
+  const { ask, write, revoked, store } = await world();
   const body = { type: 'userpass', config: { token_type: 'batch' } };
-  assert.deepEqual(await ask('update', 'sys/auth/people', { body }), { status: 204 });
+  assert.deepEqual(await write('sys/auth/people', body), { status: 204 });
   const read = async (path: string) => (await ask('read', path)).data;
   assert.equal((await read('sys/auth/people/tune'))['token_type'], 'batch');
-  await ask('update', 'sys/mounts/auth/people/tune', { body: { token_type: 'service' } });
+  await write('sys/mounts/auth/people/tune', { token_type: 'service' });
   assert.equal((await read('sys/mounts/auth/people/tune'))['token_type'], 'service');
-  await ask('update', 'sys/auth/people/tune', { body: { token_type: '' } });
+  await write('sys/auth/people/tune', { token_type: '' });
   assert.equal((await read('sys/auth/people/tune'))['token_type'], 'default-service');
   assert.deepEqual(await ask('delete', 'sys/auth/people'), { status: 204 });
   assert.ok(store.dump().some((key) => key.startsWith('shared/core/mount-deletions/')));
@@ -125,9 +122,9 @@ test('auth methods are enabled, tuned through both paths, and disabled', async (
 });
 
 test('kv enable-versioning turns version 1 into 2 and says so', async () => {
-  const { ask } = await world();
-  await ask('update', 'kv/app', { body: { a: 1 } });
-  const tuned = await ask('update', 'sys/mounts/kv/tune', { body: { options: { version: '2' } } });
+  const { ask, write } = await world();
+  await write('kv/app', { a: 1 });
+  const tuned = await write('sys/mounts/kv/tune', { options: { version: '2' } });
   assert.equal(tuned.status, 200);
   assert.match(tuned.warnings?.[0] ?? '', /^Upgrading mount from version 0 to version 2\. /);
   const { data } = await ask('read', 'kv/data/app');
@@ -135,10 +132,10 @@ test('kv enable-versioning turns version 1 into 2 and says so', async () => {
 });
 
 test('a move keeps the data, and returns an id whose status gives the result', async () => {
-  const { ask } = await world();
-  await ask('update', 'secret/data/x', { body: { data: { a: 1 } } });
-  const { data } = await ask('update', 'sys/remount', { body: { from: 'secret', to: 'moved/here' } });
-  const { migration_id } = data as { migration_id: string };
+  const { ask, write } = await world();
+  await write('secret/data/x', { data: { a: 1 } });
+  const { data } = await write('sys/remount', { from: 'secret', to: 'moved/here' });
+  const { migration_id } = data;
   assert.deepEqual((await ask('read', `sys/remount/status/${migration_id}`)).data, {
     migration_id,
     migration_info: { source_mount: 'secret/', target_mount: 'moved/here/', status: 'success' },
@@ -146,24 +143,24 @@ test('a move keeps the data, and returns an id whose status gives the result', a
   assert.equal((await ask('read', 'secret/data/x')).status, 404);
   assert.deepEqual((await ask('read', 'moved/here/data/x')).data.data, { a: 1 });
   assert.deepEqual(await ask('read', 'sys/remount/status/none'), { status: 404, errors: [] });
-  assert.deepEqual(await ask('update', 'sys/remount', { body: { from: 'secret' } }), {
+  assert.deepEqual(await write('sys/remount', { from: 'secret' }), {
     status: 400,
     errors: ["both 'from' and 'to' path must be specified as a string"],
   });
 });
 
 test('the record of moves stays small', async () => {
-  const { ask, store } = await world();
+  const { write, store } = await world();
   let at = 'secret';
   for (let i = 0; i < 70; i++) {
-    await ask('update', 'sys/remount', { body: { from: at, to: `place-${i}` } });
+    await write('sys/remount', { from: at, to: `place-${i}` });
     at = `place-${i}`;
   }
   assert.equal(store.dump().filter((key) => key.startsWith('shared/core/mount-migrations/')).length, 64);
 });
 
 test('the settings of a mount are shown where they were set', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { ask, write } = await mountedFixture(systemRoutes);
   const lists = {
     audit_non_hmac_request_keys: ['a'],
     audit_non_hmac_response_keys: ['b'],
@@ -172,7 +169,7 @@ test('the settings of a mount are shown where they were set', async () => {
     listing_visibility: 'hidden',
   };
   const body = { type: 'kv', external_entropy_access: true, config: { ...lists, force_no_cache: true } };
-  await ask('update', 'sys/mounts/full', { body });
+  await write('sys/mounts/full', body);
   const shown = (await ask('read', 'sys/mounts/full')).data;
   assert.deepEqual(shown['config'], {
     default_lease_ttl: 0,

@@ -7,6 +7,7 @@ import { LEASE_PREFIX } from '../../model/tokens/keys.ts';
 import { getJson, putJson } from '../../storage/barrier/json-entry.ts';
 import { DR, Sites } from '../../testing/sites.ts';
 import { entriesOf, Team } from '../../testing/teams.ts';
+import { tokenOf, tokenWith } from '../../testing/tokens.ts';
 
 async function cluster() {
   const sites = new Sites();
@@ -14,9 +15,6 @@ async function cluster() {
   const [red, blue] = [await Team.create(site, 'red'), await Team.create(site, 'blue')];
   return { sites, site, red, blue, root: new Team(site, ''), clock: sites.env.clock };
 }
-
-const tokenOf = async (team: Team, body = {}) =>
-  (await team.write('auth/token/create', body)).text('auth.client_token');
 
 test('an unknown name is 404, before and after the first namespace exists', async () => {
   const site = await new Sites().add('a');
@@ -401,7 +399,7 @@ test('a name stays taken while leases of its former owner remain', async () => {
   assert.equal(await (await Team.create(site, 'red')).keys('sys/leases/lookup/accounts'), undefined);
 });
 
-test("a team's leases hide no irrevocable lease of its parent, and its tokens none of a sibling", async () => {
+async function withIrrevocableLeases() {
   const { site, red, root } = await cluster();
   for (const team of [root, red]) {
     await team.write('sys/mounts/db', { type: 'accounts' });
@@ -411,6 +409,11 @@ test("a team's leases hide no irrevocable lease of its parent, and its tokens no
     for (const key of await tx.scan(LEASE_PREFIX, 100))
       if (key.includes('db/')) putJson(tx, key, { ...(await getJson<object>(tx, key)), irrevocable: true });
   });
+  return { site, root };
+}
+
+test("a team's leases hide no irrevocable lease of its parent, and its tokens none of a sibling", async () => {
+  const { site } = await withIrrevocableLeases();
   const listed = async (folder: string, withDescendants: boolean) => {
     for (let at = 0; at < 10_000; at += 1000) {
       await site.vault.core.store.transact(async (tx) => {
@@ -423,19 +426,10 @@ test("a team's leases hide no irrevocable lease of its parent, and its tokens no
 });
 
 test('the irrevocable leases of a child namespace are left out where the same request is denied', async () => {
-  const { site, red, root } = await cluster();
-  for (const team of [root, red]) {
-    await team.write('sys/mounts/db', { type: 'accounts' });
-    await team.read('db/creds/app');
-  }
-  await site.vault.core.store.transact(async (tx) => {
-    for (const key of await tx.scan(LEASE_PREFIX, 100))
-      if (key.includes('db/')) putJson(tx, key, { ...(await getJson<object>(tx, key)), irrevocable: true });
-  });
+  const { site, root } = await withIrrevocableLeases();
   const policy =
     'path "sys/leases/count" { capabilities = ["read"] }\npath "red/*" { capabilities = ["deny"] }';
-  await root.write('sys/policies/acl/counter', { policy });
-  const counter = root.with(await tokenOf(root, { policies: ['counter'] }));
+  const counter = root.with(await tokenWith(root, 'counter', policy));
   const query = { type: ['irrevocable'], include_child_namespaces: ['true'] };
   const count = async ({ token }: Team) => {
     const { body } = await site.vault.handle(

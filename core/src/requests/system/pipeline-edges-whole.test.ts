@@ -42,13 +42,13 @@ async function node() {
   // An engine without a revoker gives no lease.
   const secrets = { revoke: async () => undefined };
   const backends = BACKENDS.map((backend) => (backend.name === 'kv' ? { ...backend, secrets } : backend));
-  const { node: made, ask } = await openNode({}, [engine], { backends });
+  const { node: made, ask, write } = await openNode({}, [engine], { backends });
   const lines: { type: string; request: { operation: string; path: string } }[] = [];
   await auditTo(made, async (line) => void lines.push(JSON.parse(line)));
 
-  await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
-  await ask('update', 'sys/mounts/engine', { body: { type: 'kv' } });
-  return { ...made, ask, lines };
+  await write('sys/mounts/secret', { type: 'kv', options: { version: '2' } });
+  await write('sys/mounts/engine', { type: 'kv' });
+  return { ...made, ask, write, lines };
 }
 
 test('a secret with a lease gets one that ends with the token that asked', async () => {
@@ -107,8 +107,8 @@ test('a write to a folder path is refused', async () => {
 });
 
 test("a policy's parameter constraints also apply to query parameters", async () => {
-  const { ask, tokenWith } = await node();
-  for (const n of [1, 2]) await ask('update', 'secret/data/a', { body: { data: { n } } });
+  const { ask, write, tokenWith } = await node();
+  for (const n of [1, 2]) await write('secret/data/a', { data: { n } });
   const token = await tokenWith(`
     path "secret/data/a" { capabilities = ["read"] denied_parameters = { "version" = ["1"] } }
     path "secret/metadata/a" { capabilities = ["read"] required_parameters = ["why"] }`);
@@ -122,19 +122,19 @@ test("a policy's parameter constraints also apply to query parameters", async ()
 });
 
 test("the holder of a wrapping token learns the wrapped token's accessor", async () => {
-  const { ask } = await node();
+  const { ask, write } = await node();
   const { body } = await ask('update', 'auth/token/create', { wrapTtlMs: 60_000 });
   assert.equal(body.auth, null);
   const { wrapped_accessor: accessor, token } = body.wrap_info;
-  const unwrapped = await ask('update', 'sys/wrapping/unwrap', { body: { token } });
+  const unwrapped = await write('sys/wrapping/unwrap', { token });
   assert.equal(unwrapped.body.auth.accessor, accessor);
   const plain = await ask('read', 'sys/mounts', { wrapTtlMs: 60_000 });
   assert.equal('wrapped_accessor' in plain.body.wrap_info, false);
 });
 
 test('every operation is audited before it runs and before it responds', async () => {
-  const { ask, lines } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { ask, write, lines } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   const calls: [OperationName, string, RequestOptions, number][] = [
     ['update', 'secret/data/a', { body: { data: {} } }, 200],
     ['patch', 'secret/data/a', { body: { data: {} } }, 200],
@@ -157,8 +157,8 @@ test('every operation is audited before it runs and before it responds', async (
 });
 
 test('a response that no audit device logged is withheld, though its work is done', async () => {
-  const { ask, core } = await node();
-  await ask('update', 'secret/data/a', { body: { data: { n: 1 } } });
+  const { ask, write, core } = await node();
+  await write('secret/data/a', { data: { n: 1 } });
   const { audit } = core;
   const full = {
     ...audit,
@@ -168,7 +168,7 @@ test('a response that no audit device logged is withheld, though its work is don
     },
   };
   Object.assign(core, { audit: full });
-  const written = await ask('update', 'secret/data/a', { body: { data: { n: 2 } } });
+  const written = await write('secret/data/a', { data: { n: 2 } });
   assert.deepEqual([written.status, written.body.data], [500, undefined]);
   for (const path of ['secret/data/a', 'secret/data/none', 'sys/mounts']) {
     const { status, body } = await ask('read', path);
@@ -197,11 +197,11 @@ test('a response that must be wrapped is wrapped as it specifies, and for no lon
 });
 
 test('a command about the node itself spends a token use', async () => {
-  const { ask, stepDowns } = await node();
-  await ask('update', 'sys/policies/acl/op', {
-    body: { policy: 'path "sys/step-down" { capabilities = ["update", "sudo"] }' },
+  const { ask, write, stepDowns } = await node();
+  await write('sys/policies/acl/op', {
+    policy: 'path "sys/step-down" { capabilities = ["update", "sudo"] }',
   });
-  const { body } = await ask('update', 'auth/token/create', { body: { policies: ['op'], num_uses: 2 } });
+  const { body } = await write('auth/token/create', { policies: ['op'], num_uses: 2 });
   const { client_token: token } = body.auth;
   const statuses: number[] = [];
   for (let i = 0; i < 3; i++) statuses.push((await ask('update', 'sys/step-down', { token })).status);
@@ -258,11 +258,9 @@ test('a token without identity policies does not get those of its entity', async
 });
 
 test('an endpoint that checks the token itself spends a use', async () => {
-  const { ask } = await node();
-  await ask('update', 'sys/policies/acl/ha', {
-    body: { policy: 'path "sys/ha-status" { capabilities = ["read"] }' },
-  });
-  const { body } = await ask('update', 'auth/token/create', { body: { policies: ['ha'], num_uses: 2 } });
+  const { ask, write } = await node();
+  await write('sys/policies/acl/ha', { policy: 'path "sys/ha-status" { capabilities = ["read"] }' });
+  const { body } = await write('auth/token/create', { policies: ['ha'], num_uses: 2 });
   const { client_token: token } = body.auth;
   const statuses: number[] = [];
   for (let i = 0; i < 3; i++) statuses.push((await ask('read', 'sys/ha-status', { token })).status);

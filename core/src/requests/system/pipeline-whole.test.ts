@@ -5,7 +5,7 @@ import type { Store, Tx } from '../../storage/barrier/store.ts';
 import { auditTo, openNode, type RequestOptions } from './testing/system-node.ts';
 
 async function node() {
-  const { node: made, ask } = await openNode();
+  const { node: made, ask, write } = await openNode();
   const { barrier, core } = made;
   const lines: string[] = [];
   /** Runs once in the next transaction of a request: before its steps, or after them and before its commit. */
@@ -30,13 +30,14 @@ async function node() {
   await auditTo(made, async (line) => void lines.push(line));
   Object.assign(core, { store });
 
-  await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
+  await write('sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   return {
     ...made,
     ask,
+    write,
     lines,
     create: async (body: Record<string, unknown>, path = 'auth/token/create') =>
-      (await ask('update', path, { body })).body.auth.client_token,
+      (await write(path, body)).body.auth.client_token,
     during(when: 'before' | 'behind', act: () => Promise<unknown>) {
       meanwhile = { when, act };
     },
@@ -44,31 +45,31 @@ async function node() {
 }
 
 test('a request that is retried after a conflict leaves one audit line of each kind, and one version', async () => {
-  const { ask, lines, during } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { write, lines, during } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   const before = lines.length;
-  during('behind', () => ask('update', 'secret/data/a', { body: { data: { by: 'other' } } }));
-  const { body } = await ask('update', 'secret/data/a', { body: { data: { by: 'me' }, options: {} } });
+  during('behind', () => write('secret/data/a', { data: { by: 'other' } }));
+  const { body } = await write('secret/data/a', { data: { by: 'me' }, options: {} });
   assert.equal(body.data.version, 2, 'the other one came first');
   const types = lines.slice(before).map((line) => JSON.parse(line).type);
   assert.deepEqual(types.sort(), ['request', 'request', 'response', 'response']);
 });
 
 test('a retried request has the warnings of its last attempt', async () => {
-  const { ask, during } = await node();
-  during('behind', () => ask('update', 'sys/policies/acl/one', { body: { policy: 'path "x" {}' } }));
-  const { body } = await ask('update', 'auth/token/create', { body: { policies: ['one', 'two'] } });
+  const { write, during } = await node();
+  during('behind', () => write('sys/policies/acl/one', { policy: 'path "x" {}' }));
+  const { body } = await write('auth/token/create', { policies: ['one', 'two'] });
   assert.deepEqual(body.warnings, ['Policy "two" does not exist']);
 });
 
 test('a request whose mount is replaced in flight reaches neither the old one nor the new one', async () => {
-  const { ask, during } = await node();
-  await ask('update', 'secret/data/a', { body: { data: { old: 1 } } });
+  const { ask, write, during } = await node();
+  await write('secret/data/a', { data: { old: 1 } });
   during('before', async () => {
     await ask('delete', 'sys/mounts/secret');
-    await ask('update', 'sys/mounts/secret', { body: { type: 'kv', options: { version: '2' } } });
+    await write('sys/mounts/secret', { type: 'kv', options: { version: '2' } });
   });
-  assert.equal((await ask('update', 'secret/data/b', { body: { data: { late: 1 } } })).status, 404);
+  assert.equal((await write('secret/data/b', { data: { late: 1 } })).status, 404);
   assert.equal((await ask('read', 'secret/data/b')).status, 404);
 });
 
@@ -82,8 +83,8 @@ test('a refused request consumes a token use, even the last one', async () => {
 });
 
 test('a token bound to CIDR ranges is refused from outside of them', async () => {
-  const { ask, create } = await node();
-  await ask('update', 'auth/token/roles/here', { body: { token_bound_cidrs: ['10.0.0.0/8'] } });
+  const { ask, write, create } = await node();
+  await write('auth/token/roles/here', { token_bound_cidrs: ['10.0.0.0/8'] });
   const token = await create({ policies: ['default'] }, 'auth/token/create/here');
   const self = async (remoteAddress: string) =>
     (await ask('read', 'auth/token/lookup-self', { token, remoteAddress })).status;
@@ -119,8 +120,8 @@ test('a wrapping TTL is a second or more', async () => {
 });
 
 test('R25: requests for an unknown path or for help are audited before their response', async () => {
-  const { ask, create, lines } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { ask, write, create, lines } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   const token = await create({ policies: ['default'] });
   const rows: [path: string, asked: RequestOptions, status: number, mount: string | undefined][] = [
     ['nowhere/a', {}, 404, undefined],
@@ -168,18 +169,18 @@ test('every request spends a token use, also one for an unknown path', async () 
 });
 
 test('an audit device whose enable request failed is not in use', async () => {
-  const { ask, lines, during } = await node();
+  const { ask, write, lines, during } = await node();
   during('behind', () => Promise.reject(new Error('the disk is full')));
   const body = { type: 'file', options: { file_path: 'x' } };
-  assert.equal((await ask('update', 'sys/audit/file', { body })).status, 500);
+  assert.equal((await write('sys/audit/file', body)).status, 500);
   const before = lines.length;
   assert.equal((await ask('read', 'sys/mounts')).status, 200);
   assert.equal(lines.length, before);
 });
 
 test('a removed audit device gets no more lines, but one whose removal failed still does', async () => {
-  const { ask, lines, during } = await node();
-  await ask('update', 'sys/audit/file', { body: { type: 'file', options: { file_path: 'x' } } });
+  const { ask, write, lines, during } = await node();
+  await write('sys/audit/file', { type: 'file', options: { file_path: 'x' } });
   during('behind', () => Promise.reject(new Error('the disk is full')));
   assert.equal((await ask('delete', 'sys/audit/file')).status, 500);
   let before = lines.length;
@@ -192,7 +193,7 @@ test('a removed audit device gets no more lines, but one whose removal failed st
 });
 
 test('a response that is ready after the status says fenced is no acknowledgement, however late the audit device is', async () => {
-  const { core, ask, become } = await node();
+  const { core, write, become } = await node();
   const { audit } = core;
   Object.assign(core, {
     audit: {
@@ -203,19 +204,19 @@ test('a response that is ready after the status says fenced is no acknowledgemen
       },
     },
   });
-  const answer = await ask('update', 'secret/data/late', { body: { data: { a: 'b' } } });
+  const answer = await write('secret/data/late', { data: { a: 'b' } });
   assert.equal(answer.status, 503);
   assert.match(JSON.stringify(answer.body), /fenced/);
 });
 
 test('a response waits for a check for a newer epoch that began during its request', async () => {
-  const { core, ask, become, during } = await node();
+  const { core, write, become, during } = await node();
   const check = async () => {
     await new Promise(setImmediate);
     become('fenced');
   };
   during('behind', async () => Object.assign(core.replication, { settled: check }));
-  const answer = await ask('update', 'secret/data/paused', { body: { data: { a: 'b' } } });
+  const answer = await write('secret/data/paused', { data: { a: 'b' } });
   assert.equal(answer.status, 503);
 });
 
@@ -232,32 +233,32 @@ test('before the check for a newer epoch ends, a node reports its status and beg
 });
 
 test('an ignored parameter gets a warning, even in an otherwise empty response', async () => {
-  const { ask } = await node();
-  const role = await ask('update', 'auth/token/roles/r', { body: { path_sufix: 'p', orphan: true } });
+  const { write } = await node();
+  const role = await write('auth/token/roles/r', { path_sufix: 'p', orphan: true });
   assert.equal(role.status, 200);
   assert.deepEqual(role.body.warnings, [
     'Endpoint ignored these unrecognized parameters: [path_sufix]',
     '"path_sufix" is an unrecognized parameter; did you mean "path_suffix"?',
   ]);
-  assert.equal((await ask('update', 'auth/token/roles/r', { body: { orphan: true } })).status, 204);
+  assert.equal((await write('auth/token/roles/r', { orphan: true })).status, 204);
 });
 
 test('a policy about an entity holds for its id in any letter case', async () => {
-  const { ask } = await node();
-  const { body: made } = await ask('update', 'identity/entity', { body: { name: 'ann' } });
+  const { ask, write } = await node();
+  const { body: made } = await write('identity/entity', { name: 'ann' });
   const path = `identity/entity/id/${String(made.data.id)}`;
   const upper = `identity/entity/id/${String(made.data.id).toUpperCase()}`;
   assert.equal((await ask('read', upper)).body.data.name, 'ann');
   const rules = `path "identity/*" { capabilities = ["read"] }\npath "${path}" { capabilities = ["deny"] }`;
-  await ask('update', 'sys/policies/acl/most', { body: { policy: rules } });
-  const limited = await ask('update', 'auth/token/create', { body: { policies: ['most'] } });
+  await write('sys/policies/acl/most', { policy: rules });
+  const limited = await write('auth/token/create', { policies: ['most'] });
   const token = limited.body.auth.client_token;
   for (const one of [path, upper]) assert.equal((await ask('read', one, { token })).status, 403, one);
 });
 
 test('a repeated name and a field of another version leave a 204 as it is, as in Vault', async () => {
-  const { ask } = await node();
+  const { write } = await node();
   for (const body of [{ role_name: 'r' }, { quite_another_field: true }]) {
-    assert.equal((await ask('update', 'auth/token/roles/r', { body })).status, 204);
+    assert.equal((await write('auth/token/roles/r', body)).status, 204);
   }
 });

@@ -28,17 +28,15 @@ describe('sys/init', () => {
 
   test('gives keys in both encodings and a root token, and nothing else', async () => {
     const node = await systemNode();
-    const { status, body } = await node.ask('update', 'sys/init', {
-      body: {
-        secret_shares: 5,
-        secret_threshold: 3,
-        pgp_keys: null,
-        stored_shares: 0,
-        recovery_shares: 0,
-        recovery_threshold: 0,
-        recovery_pgp_keys: null,
-        root_token_pgp_key: '',
-      },
+    const { status, body } = await node.write('sys/init', {
+      secret_shares: 5,
+      secret_threshold: 3,
+      pgp_keys: null,
+      stored_shares: 0,
+      recovery_shares: 0,
+      recovery_threshold: 0,
+      recovery_pgp_keys: null,
+      root_token_pgp_key: '',
     });
     assert.equal(status, 200);
 
@@ -68,11 +66,11 @@ describe('sys/init', () => {
         prepared_shares: keys,
         prepared_root_token: token,
       };
-      assert.partialDeepStrictEqual((await node.ask('update', 'sys/init', { body })).body, {
+      assert.partialDeepStrictEqual((await node.write('sys/init', body)).body, {
         keys_base64: keys,
         root_token: token,
       });
-      for (const key of keys.slice(-threshold)) await node.ask('update', 'sys/unseal', { body: { key } });
+      for (const key of keys.slice(-threshold)) await node.write('sys/unseal', { key });
       assert.partialDeepStrictEqual((await node.ask('read', 'sys/seal-status')).body, {
         sealed: false,
         t: threshold,
@@ -84,8 +82,7 @@ describe('sys/init', () => {
     const node = await systemNode();
     const { entropy } = testEnv();
     const split = (threshold: number) => newUnsealKey(entropy, { shares: 5, threshold }).shares.map(toBase64);
-    const init = (more: Body) =>
-      node.ask('update', 'sys/init', { body: { secret_shares: 5, secret_threshold: 3, ...more } });
+    const init = (more: Body) => node.write('sys/init', { secret_shares: 5, secret_threshold: 3, ...more });
     const four = split(3).slice(1);
     for (const prepared_shares of [
       [],
@@ -110,14 +107,17 @@ describe('sys/init', () => {
   test('refuses options of other seals and impossible numbers with the texts of Vault', async () => {
     const node = await systemNode();
     refused(
-      await node.ask('update', 'sys/init', {
-        body: { secret_shares: 1, secret_threshold: 1, recovery_shares: 5, recovery_threshold: 3 },
+      await node.write('sys/init', {
+        secret_shares: 1,
+        secret_threshold: 1,
+        recovery_shares: 5,
+        recovery_threshold: 3,
       }),
       400,
       'parameters recovery_shares,recovery_threshold not applicable to seal type shamir',
     );
     refused(
-      await node.ask('update', 'sys/init', { body: { recovery_pgp_keys: ['x'] } }),
+      await node.write('sys/init', { recovery_pgp_keys: ['x'] }),
       400,
       'parameters recovery_pgp_keys not applicable to seal type shamir',
     );
@@ -182,29 +182,27 @@ describe('sys/seal-status', () => {
 describe('sys/unseal', () => {
   test('answers with the seal status, takes hex and base64, and opens at the threshold', async () => {
     const node = await systemNode();
-    const { body } = await node.ask('update', 'sys/init', {
-      body: { secret_shares: 3, secret_threshold: 2 },
-    });
+    const { body } = await node.write('sys/init', { secret_shares: 3, secret_threshold: 2 });
     const { keys, keys_base64 } = body;
-    const first = (await node.ask('update', 'sys/unseal', { body: { key: keys[0] } })).body;
+    const first = (await node.write('sys/unseal', { key: keys[0] })).body;
     assert.deepEqual([first.sealed, first.progress, first.t], [true, 1, 2]);
     assert.notEqual(first.nonce, '');
-    const second = (await node.ask('update', 'sys/unseal', { body: { key: keys_base64[2] } })).body;
+    const second = (await node.write('sys/unseal', { key: keys_base64[2] })).body;
     assert.deepEqual([second.sealed, second.progress, second.nonce], [false, 0, '']);
   });
 
   test('reset gives the status without progress', async () => {
     const { node, keys, rootToken } = await openNode();
-    refused(await node.ask('update', 'sys/unseal', { body: { reset: true } }), 400, 'vault is unsealed');
+    refused(await node.write('sys/unseal', { reset: true }), 400, 'vault is unsealed');
     await node.ask('update', 'sys/seal', { token: rootToken });
-    await node.ask('update', 'sys/unseal', { body: { key: keys[0] } });
-    const { body } = await node.ask('update', 'sys/unseal', { body: { reset: true } });
+    await node.write('sys/unseal', { key: keys[0] });
+    const { body } = await node.write('sys/unseal', { reset: true });
     assert.equal(body.progress, 0);
   });
 
   test('refuses an invalid key', async () => {
     const node = await systemNode();
-    const ask = (body: Body) => node.ask('update', 'sys/unseal', { body });
+    const ask = (body: Body) => node.write('sys/unseal', body);
     refused(await ask({}), 400, "'key' must be specified in request body as JSON, or 'reset' set to true");
     refused(await ask({ key: 'xyz!' }), 400, "'key' must be a valid hex or base64 string");
     refused(await ask({ key: 'a'.repeat(66) }), 400, 'Vault is not initialized');
@@ -219,7 +217,7 @@ describe('sys/unseal', () => {
     const { node, keys } = await openNode();
     node.become('dr-secondary');
     refused(
-      await node.ask('update', 'sys/unseal', { body: { key: keys[0] } }),
+      await node.write('sys/unseal', { key: keys[0] }),
       400,
       'path disabled in replication DR secondary mode',
     );
@@ -262,11 +260,7 @@ describe('sys/seal', () => {
 
   test('an active node seals for its own tokens only', async () => {
     const { node } = await openNode();
-    refused(
-      await node.ask('update', 'sys/seal', { body: { dr_operation_token: DR_TOKEN } }),
-      403,
-      'permission denied',
-    );
+    refused(await node.write('sys/seal', { dr_operation_token: DR_TOKEN }), 403, 'permission denied');
     assert.equal(node.barrier.sealed(), false);
   });
 });

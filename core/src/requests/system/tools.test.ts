@@ -1,14 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Json } from '../../model/logical/request.ts';
 import { mountedFixture, refused } from '../kernel/testing/mounted.ts';
 import { systemRoutes } from './routes.ts';
 
 test('random bytes have the requested count, format and source', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
-  const bytes = async (path: string, body: object = {}) => {
-    const { data } = await ask('update', path, { body: { ...body } });
-    return data.random_bytes;
-  };
+  const { ask, write } = await mountedFixture(systemRoutes);
+  const bytes = async (path: string, body = {}) => (await write(path, body)).data.random_bytes;
   assert.equal(Buffer.from(await bytes('sys/tools/random'), 'base64').length, 32);
   assert.match(await bytes('sys/tools/random', { bytes: 4, format: 'hex' }), /^[0-9a-f]{8}$/);
   assert.match(await bytes('sys/tools/random/16', { format: 'hex' }), /^[0-9a-f]{32}$/);
@@ -19,8 +17,8 @@ test('random bytes have the requested count, format and source', async () => {
 });
 
 test('invalid requests for random bytes are refused with Vault’s texts', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
-  const cases: [string, object, string][] = [
+  const { write } = await mountedFixture(systemRoutes);
+  const cases: [string, Json, string][] = [
     ['sys/tools/random', { bytes: 0 }, "'bytes' cannot be less than 1"],
     ['sys/tools/random/131073', {}, "'bytes' should be less than 131072"],
     [
@@ -40,12 +38,12 @@ test('invalid requests for random bytes are refused with Vault’s texts', async
     ],
   ];
   for (const [path, body, error] of cases) {
-    refused(await ask('update', path, { body: { ...body } }), 400, error);
+    refused(await write(path, body), 400, error);
   }
 });
 
 test('hashes are those of FIPS 180-4 and FIPS 202', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { write } = await mountedFixture(systemRoutes);
   const input = Buffer.from('abc').toString('base64');
   // The examples "abc" that NIST publishes with the standards.
   const cases: [string, string][] = [
@@ -71,21 +69,21 @@ test('hashes are those of FIPS 180-4 and FIPS 202', async () => {
     ],
   ];
   for (const [algorithm, sum] of cases) {
-    assert.deepEqual((await ask('update', 'sys/tools/hash', { body: { input, algorithm } })).data, { sum });
-    assert.deepEqual((await ask('update', `sys/tools/hash/${algorithm}`, { body: { input } })).data, { sum });
+    assert.deepEqual((await write('sys/tools/hash', { input, algorithm })).data, { sum });
+    assert.deepEqual((await write(`sys/tools/hash/${algorithm}`, { input })).data, { sum });
   }
-  const base64 = await ask('update', 'sys/tools/hash', { body: { input, format: 'base64' } });
+  const base64 = await write('sys/tools/hash', { input, format: 'base64' });
   assert.deepEqual(base64.data, { sum: 'ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0=' });
 });
 
 test('what cannot be hashed is refused in Vault’s words', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
-  const cases: [object, string][] = [
+  const { write } = await mountedFixture(systemRoutes);
+  const cases: [Json, string][] = [
     [{ input: '!' }, 'unable to decode input as base64: illegal base64 data at input byte 0'],
     [{ input: 'YQ==', algorithm: 'md5' }, 'unsupported algorithm md5'],
     [{ input: 'YQ==', format: 'x' }, 'unsupported encoding format x; must be "hex" or "base64"'],
   ];
   for (const [body, error] of cases) {
-    refused(await ask('update', 'sys/tools/hash', { body: { ...body } }), 400, error);
+    refused(await write('sys/tools/hash', body), 400, error);
   }
 });

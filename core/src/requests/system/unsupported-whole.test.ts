@@ -4,8 +4,7 @@ import { test } from 'node:test';
 import { openNode } from './testing/system-node.ts';
 
 async function node() {
-  const { ask } = await openNode();
-  const write = (path: string, body: object) => ask('update', path, { body: { ...body } });
+  const { ask, write } = await openNode();
   await write('sys/mounts/kv', { type: 'kv' });
   return { ask, write };
 }

@@ -4,9 +4,10 @@ import { test } from 'node:test';
 import { RECORD_BYTES_MAX } from '../../base/limits.ts';
 import { testEnv, untilIdle } from '../../base/testing/env.ts';
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
-import { fileOf, snapshotOf } from '../../replication/testing/snapshot.ts';
+import { snapshotOf } from '../../replication/testing/snapshot.ts';
 import { RaftNodes } from '../../testing/raft-nodes.ts';
 import { Regions } from '../../testing/regions.ts';
+import { restoreOn } from '../../testing/restore.ts';
 import { AuditFiles, sitesWithWorkers, statuses, workersOf } from '../../testing/served.ts';
 import { type Node, SeveralNodes } from '../../testing/several-nodes.ts';
 import { DR, PERFORMANCE, Sites } from '../../testing/sites.ts';
@@ -166,10 +167,8 @@ test('no worker of a performance secondary answers without a required state, or 
 });
 
 test('no worker answers from the partial data of a resynchronization, not even a read that began before', async () => {
-  const { regions, a, b, reader, inStep } = await performancePair();
+  const { regions, a, b, reader, audit, inStep } = await performancePair();
   const { network } = regions;
-  const audit = new AuditFiles();
-  regions.openAuditDevice = audit.open;
   await b.write('sys/audit/log', { type: 'file', local: true, options: { file_path: 'log' } });
   await inStep();
   network.cut(a.address, b.address);
@@ -289,11 +288,10 @@ test('the worker of a Raft standby follows a swap of the store, and a seal waits
   const listings = await Promise.all(Array.from({ length: 8 }, () => nodes.ask(standby, 'list', 'kv/')));
   assert.ok(listings.every(({ status }) => status === 200));
   assert.equal(logReads.callCount(), 1, 'concurrent listings read the log only for their one catch-up');
-  const { core } = active.vault;
-  const file = fileOf(await nodes.settle(snapshotOf(core)));
+  const snapshot = await nodes.settle(snapshotOf(active.vault.core));
   await nodes.write(active, 'kv/x', { n: 2 });
   assert.deepEqual(await servedValue(nodes, standby), { n: 2 });
-  await nodes.settle(core.replication.restore({ file, force: false, seal: (swap) => core.seal.seal(swap) }));
+  await nodes.settle(restoreOn(active, snapshot));
   assert.deepEqual((await nodes.read(standby, 'kv/x')).json['data'], { n: 1 });
   assert.deepEqual(await onWorker(), { n: 1 });
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { verify } from 'node:crypto';
 import { test } from 'node:test';
 import { untilIdle } from '../../base/testing/env.ts';
+import { testDevice } from '../../model/audit/testing/device.ts';
 import { termOf } from '../../storage/barrier/envelope.ts';
 import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import { servedSite, statuses } from '../../testing/served.ts';
@@ -169,9 +170,9 @@ test('no response is sent before its audit lines, and nothing is stored without 
 test('the lines of a cohort reach a device that takes blocks in few writes, none lost', async () => {
   const { sites, site, one } = await servedSite();
   const blocks: string[] = [];
-  const nothing = async () => undefined;
+
   const write = async (block: string) => void blocks.push(block);
-  sites.openAuditDevice = async () => ({ takesBlocks: true, write, reopen: nothing, close: nothing });
+  sites.openAuditDevice = async () => ({ ...testDevice(write), takesBlocks: true });
   await site.write('sys/audit/log', { type: 'file', options: { file_path: 'log' } });
   await one.put('x', 1);
   await one.get('x');
@@ -250,14 +251,8 @@ test('the requests of workers are listed and counted as in flight', async () => 
   const { sites, site, one } = await servedSite();
   await one.get('x');
   const written = Promise.withResolvers<void>();
-  const device = {
-    write: (line: string) => (line.includes('"path":"kv/data/x"') ? written.promise : Promise.resolve()),
-  };
-  sites.openAuditDevice = async () => ({
-    ...device,
-    reopen: async () => undefined,
-    close: async () => undefined,
-  });
+  sites.openAuditDevice = async () =>
+    testDevice((line) => (line.includes('"path":"kv/data/x"') ? written.promise : Promise.resolve()));
   await site.write('sys/audit/slow', { type: 'file', options: { file_path: 'slow' } });
   const read = one.get('x');
   await untilIdle();

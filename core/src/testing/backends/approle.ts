@@ -1,22 +1,14 @@
 /** A whole node with AppRole at `auth/approle`, for tests that log machines in. */
 import assert from 'node:assert/strict';
-import { approleRoutes } from '../../backends/auth/approle/backend.ts';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import { flatClientOf, type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
+import type { Answer as LoginAnswer } from './jwt.ts';
 
-export type Answer = {
-  readonly status: number;
-  readonly data: Readonly<Record<string, unknown>>;
-  readonly auth: Readonly<Record<string, unknown>>;
-  readonly errors: readonly string[];
-  readonly warnings: readonly string[] | null;
-  readonly wrap_info: Readonly<Record<string, unknown>>;
-};
+export type Answer = LoginAnswer & { readonly wrap_info: Readonly<Record<string, unknown>> };
 
 export type Credentials = { readonly role_id: string; readonly secret_id: string };
 
 export async function approleWorld() {
-  const node = await systemNode({}, [...tokenRoutes, ...approleRoutes]);
+  const node = await systemNode();
   const { rootToken } = await node.open();
 
   const ask = flatClientOf<Answer>(node, rootToken);

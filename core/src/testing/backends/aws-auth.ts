@@ -1,10 +1,7 @@
 /** A node with an AWS auth method, and an AWS account in memory. */
 import assert from 'node:assert/strict';
 import { signedLogin } from '@holdfast/api/aws-login';
-import { awsAuthRoutes } from '../../backends/auth/aws/backend.ts';
 import { DIGESTS } from '../../backends/auth/aws/testing/signer.ts';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import { utf8 } from '../../base/bytes.ts';
 import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
 import { createScope } from '../../base/scope.ts';
@@ -63,7 +60,7 @@ export function addInstance(aws: FakeAws) {
 }
 
 export async function awsWorld() {
-  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...awsAuthRoutes]);
+  const node = await systemNode();
   const { env, barrier } = node;
   const { rootToken } = await node.open();
   const aws = new FakeAws(env.clock);

@@ -1,14 +1,9 @@
 /** A whole node with the jwt auth method at `auth/jwt` and `auth/oidc`, and a fake issuer. */
 import assert from 'node:assert/strict';
 import { signer, testIssuer } from '../../backends/auth/jose/testing/issuer.ts';
-import { jwtRoutes } from '../../backends/auth/jwt/backend.ts';
-import { tokenRoutes } from '../../backends/auth/token/routes.ts';
-import { identityRoutes } from '../../backends/engines/identity/routes.ts';
 import type { HttpReply, OutboundRequest } from '../../base/outside.ts';
-import { createScope } from '../../base/scope.ts';
 import { unreachableOutside } from '../../base/testing/outside.ts';
-import { testMounts } from '../../requests/kernel/testing/mounts.ts';
-import { flatClientOf, type RequestOptions, systemNode } from '../../requests/system/testing/system-node.ts';
+import { flatClientOf, openNode, type RequestOptions } from '../../requests/system/testing/system-node.ts';
 
 export type Answer = {
   readonly status: number;
@@ -19,20 +14,15 @@ export type Answer = {
 };
 
 export async function jwtWorld() {
-  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...jwtRoutes]);
-  const { rootToken } = await node.open();
-  const { env, barrier } = node;
-  const issuer = await testIssuer(env.crypto, 'https://issuer.test', env.clock.now);
   /** If set, responds instead of the issuer. */
   const other: { answer?: (question: OutboundRequest) => Promise<HttpReply> } = {};
   const outside = {
     ...unreachableOutside,
-    http: (question: OutboundRequest) => (other.answer ?? issuer.answer)(question),
+    http: (question: OutboundRequest): Promise<HttpReply> => (other.answer ?? issuer.answer)(question),
   };
-  const scope = createScope();
-  const mounts = testMounts({ env, store: barrier, outside, role: scope.signal });
-  // The test node has no external services of its own.
-  Object.assign(node.core, { mounts });
+  const { node, rootToken } = await openNode({}, [], { outside });
+  const { env } = node;
+  const issuer = await testIssuer(env.crypto, 'https://issuer.test', env.clock.now);
 
   const ask = flatClientOf<Answer>(node, rootToken);
   const write = (path: string, body: RequestOptions['body'] = {}) => ask('update', `auth/${path}`, { body });

@@ -1,8 +1,9 @@
 /** auth/token with real tokens, policies and handlers, without the request pipeline. */
+import assert from 'node:assert/strict';
 import type { OperationName } from '@holdfast/api';
 import { tokenRoutes } from '../../backends/auth/token/routes.ts';
 import type { TestEnv } from '../../base/testing/env.ts';
-import type { Caller, Route } from '../../model/logical/context.ts';
+import type { Caller } from '../../model/logical/context.ts';
 import type { AuthBlock, Json } from '../../model/logical/request.ts';
 import { loadAcl } from '../../model/policy/load.ts';
 import { createDefaultPolicies, putPolicy } from '../../model/policy/policies.ts';
@@ -10,8 +11,8 @@ import { createRootToken } from '../../model/tokens/create.ts';
 import type { TokenDeps } from '../../model/tokens/deps.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
 import type { TokenEntry } from '../../model/tokens/token.ts';
+import { createRouter } from '../../requests/kernel/routing/path-router.ts';
 import { handlerFixture, TEST_MOUNT } from '../../requests/kernel/testing/call.ts';
-import type {} from '../../storage/barrier/store.ts';
 
 export const TOKEN_MOUNT = { ...TEST_MOUNT, path: 'token/', type: 'token', accessor: 'auth_token_1' };
 export const HOUR_MS = 3_600_000;
@@ -23,13 +24,12 @@ const POLICIES: Readonly<Record<string, string>> = {
   b: 'path "secret/b" { capabilities = ["read"] }',
 };
 
+const router = createRouter(tokenRoutes);
+
 export async function tokenEndpoints() {
   const world = handlerFixture({ mount: TOKEN_MOUNT });
   const env = world.env as TestEnv;
-  const deps: TokenDeps = {
-    env,
-    cipher: { seal: (plaintext) => plaintext, open: (sealed) => sealed },
-  };
+  const deps: TokenDeps = { env, cipher: { seal: (plaintext) => plaintext, open: (sealed) => sealed } };
   const root = await world.store.transact(async (tx) => {
     await createDefaultPolicies(tx);
     for (const [name, text] of Object.entries(POLICIES)) await putPolicy(tx, name, text);
@@ -40,8 +40,7 @@ export async function tokenEndpoints() {
     world.store.read((tx) => lookupToken(tx, deps, text));
 
   async function caller(text: string): Promise<Caller> {
-    const token = await lookup(text);
-    if (token === undefined) throw new Error('no such token');
+    const token = (await lookup(text)) ?? assert.fail('no such token');
     const acl = await world.store.read((tx) => loadAcl(tx, world.core.memory, token.policies, undefined));
     return { token, tokenText: text, acl, policies: token.policies };
   }
@@ -54,7 +53,7 @@ export async function tokenEndpoints() {
     operation: OperationName = 'update',
     query: Readonly<Record<string, readonly string[]>> = {},
   ) {
-    const [route, parameters] = find(path);
+    const { route, parameters } = router.find('token', path) ?? assert.fail(`no route for ${path}`);
     const response = await world.call(route, operation, {
       body,
       path: parameters,
@@ -67,20 +66,7 @@ export async function tokenEndpoints() {
 
   /** Creates a token and returns its `auth` block. */
   async function create(body: Json = {}, as = root, path = 'create'): Promise<AuthBlock> {
-    const { auth } = await call(path, body, as);
-    if (auth === undefined) throw new Error('no auth block');
-    return auth;
+    return (await call(path, body, as)).auth ?? assert.fail('no auth block');
   }
   return { ...world, env, deps, root, lookup, caller, call, create };
-}
-
-function find(path: string): [route: Route, parameters: Record<string, string>] {
-  for (const route of tokenRoutes) {
-    if (route.endpoint.path === path) return [route, {}];
-    const [head, parameter] = route.endpoint.path.split('/{');
-    if (parameter !== undefined && path.startsWith(`${head}/`)) {
-      return [route, { role_name: path.slice((head ?? '').length + 1) }];
-    }
-  }
-  throw new Error(`no route for ${path}`);
 }

@@ -1,10 +1,11 @@
 /** Shared steps of the key, restore and DR tests on the sites of a performance replication set. */
 
 import type { SafetySettings } from '../../replication/dr/safety/settings.ts';
-import { fileOf, type Snapshot } from '../../replication/testing/snapshot.ts';
+import type { Snapshot } from '../../replication/testing/snapshot.ts';
 import type { TestKeyService } from '../../storage/seal/testing/key-service.ts';
 import { sealsOf } from '../../storage/seal/testing/key-service.ts';
 import { performanceStatus, type Regions } from '../regions.ts';
+import { restoreOn } from '../restore.ts';
 import { type Answer, DR, type Site, type SiteSeal, type Sites } from '../sites.ts';
 
 export const put = (site: Site, name: string, value: string): Promise<Answer> =>
@@ -68,16 +69,7 @@ export function restore(
   force = false,
   revivesCredentials = false,
 ): Promise<unknown> {
-  const { replication, seal } = site.vault.core;
-  return regions.settle(
-    replication.restore({
-      file: fileOf(snapshot),
-      force,
-      revivesCredentials,
-      replacesOriginal: true,
-      seal: (swap) => seal.seal(swap),
-    }),
-  );
+  return regions.settle(restoreOn(site, snapshot, { force, revivesCredentials, replacesOriginal: true }));
 }
 
 export function untilValue(

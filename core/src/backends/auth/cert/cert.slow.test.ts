@@ -22,8 +22,7 @@ import {
   type RequestOptions,
   systemNode,
 } from '../../../requests/system/testing/system-node.ts';
-import { tokenRoutes } from '../token/routes.ts';
-import { certBackend, certRoutes } from './backend.ts';
+import { certBackend } from './backend.ts';
 
 const PATH = 'auth/cert';
 
@@ -72,7 +71,7 @@ async function certWorld(role: object = {}) {
       return answer(question);
     },
   };
-  const node = await systemNode({}, [...tokenRoutes, ...certRoutes], { outside: reachable });
+  const node = await systemNode({}, [], { outside: reachable });
   const { rootToken } = await node.open();
   const ask = flatClientOf<Answer>(node, rootToken);
   const write = (path: string, body: object) => ask('update', `${PATH}/${path}`, { body: { ...body } });

@@ -11,9 +11,6 @@ import {
   systemNode,
 } from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
-import { identityRoutes } from '../../engines/identity/routes.ts';
-import { tokenRoutes } from '../token/routes.ts';
-import { githubRoutes } from './backend.ts';
 import { ACME, ANNS_TOKEN, RIVAL, testGitHub } from './testing/github.ts';
 
 const URL = 'https://github.test/api/v3';
@@ -25,7 +22,7 @@ async function githubWorld(config: object = {}) {
   const http = async (question: OutboundRequest) =>
     (await link.answer(question.url)) ?? github.answer(question);
   const outside = { ...unreachableOutside, http };
-  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...githubRoutes], { outside });
+  const node = await systemNode({}, [], { outside });
   const { rootToken } = await node.open();
 
   const send = flatClientOf<Answer>(node, rootToken);

@@ -7,10 +7,7 @@ import { createScope } from '../../../base/scope.ts';
 import { testMounts } from '../../../requests/kernel/testing/mounts.ts';
 import { flatClientOf, systemNode } from '../../../requests/system/testing/system-node.ts';
 import type { Answer } from '../../../testing/backends/jwt.ts';
-import { identityRoutes } from '../../engines/identity/routes.ts';
 import { signer } from '../jose/testing/issuer.ts';
-import { tokenRoutes } from '../token/routes.ts';
-import { kubernetesRoutes } from './backend.ts';
 import { REVIEWER, testApiServer } from './testing/api-server.ts';
 
 const ROLE = {
@@ -21,7 +18,7 @@ const ROLE = {
 const PATH = 'auth/kubernetes';
 
 async function kubernetesWorld(config: object = {}, role: object = {}) {
-  const node = await systemNode({}, [...tokenRoutes, ...identityRoutes, ...kubernetesRoutes]);
+  const node = await systemNode();
   const { env, barrier } = node;
   const { rootToken } = await node.open();
   const api = testApiServer('https://10.0.0.1:6443');

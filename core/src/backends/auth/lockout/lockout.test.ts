@@ -6,8 +6,6 @@ import { testEnv } from '../../../base/testing/env.ts';
 import type { CoreConfig } from '../../../requests/kernel/core.ts';
 import { systemNode } from '../../../requests/system/testing/system-node.ts';
 import { mapStore } from '../../../storage/engine/testing/map-store.ts';
-import { approleRoutes } from '../approle/backend.ts';
-import { userpassRoutes } from '../userpass/backend.ts';
 import { createLockout } from './lockout.ts';
 import { endLocks } from './locks.ts';
 import { lockoutSettings } from './settings.ts';
@@ -15,7 +13,7 @@ import { lockoutSettings } from './settings.ts';
 const MINUTE_MS = 60_000;
 
 async function world(config: Partial<CoreConfig> = {}) {
-  const node = await systemNode(config, [...userpassRoutes, ...approleRoutes]);
+  const node = await systemNode(config);
   const { rootToken: token } = await node.open();
   const crypto = {
     passwordHash: async (password: string) => `$2b$10$${password.padEnd(53, '.')}`,

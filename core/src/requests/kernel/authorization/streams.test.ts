@@ -6,6 +6,7 @@ import { fileOf, snapshotOf } from '../../../replication/testing/snapshot.ts';
 import type { ArchiveFile } from '../../../storage/archive/archive.ts';
 import { eventPolicy, subscribe } from '../../../testing/events.ts';
 import { RecoveryWorld } from '../../../testing/recovery.ts';
+import { logInWith, tokenOf } from '../../../testing/tokens.ts';
 
 const POLICY = `${eventPolicy(['kv/*'])}
 path "sys/monitor" { capabilities = ["read"] }
@@ -17,16 +18,8 @@ async function openStreams(fields: Json = {}) {
   const { world, a } = await RecoveryWorld.with({ kv: 'kv', 'auth/approle': 'approle' });
   const { clock } = world.env;
   await a.write('sys/policy/app', { policy: POLICY });
-  const role = {
-    role_id: 'app',
-    bind_secret_id: false,
-    token_bound_cidrs: '0.0.0.0/0',
-    token_policies: 'app',
-  };
-  await a.write('auth/approle/role/app', role);
-  const login = await a.write('auth/approle/login', { role_id: 'app' });
-  const [parent, entity] = [login.text('auth.client_token'), login.text('auth.entity_id')];
-  const token = (await a.write('auth/token/create', fields, parent)).text('auth.client_token');
+  const { token: parent, entity } = await logInWith(a, 'app');
+  const token = await tokenOf(a, fields, parent);
   const file = fileOf(await world.settle(snapshotOf(a.vault.core)));
   await a.write('kv/later', { value: 1 });
 

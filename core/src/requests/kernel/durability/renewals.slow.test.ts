@@ -7,6 +7,7 @@ import { DR_CODEC } from '../../../replication/dr/protocol/frames.ts';
 import { featureKey } from '../../../storage/ledger/features.ts';
 import { AclServer, CONNECTION } from '../../../testing/backends/database.ts';
 import { type Site, Sites } from '../../../testing/sites.ts';
+import { tokenOf } from '../../../testing/tokens.ts';
 import { DELAY_MS, isPrimary, TTL_MS, viewOf, witnessedPair } from '../../../testing/witnessed-pair.ts';
 
 const AUTO = 'sys/replication/dr/auto-failover';
@@ -14,7 +15,7 @@ const settingOf = async (site: Site) => (await site.read(AUTO)).at('data.lossles
 
 test('the longest grace does not replace a lost renewal', async () => {
   const { sites, a, b, clock } = await Sites.pair({ tokenGrace: true, leaseGraceMs: 86_400_000 });
-  const token = (await a.write('auth/token/create', { period: '60s' })).text('auth.client_token');
+  const token = await tokenOf(a, { period: '60s' });
   await clock.advance(40_000);
   sites.network.cut(a.address, b.address);
   assert.equal((await a.write('auth/token/renew', { token })).at('auth.lease_duration'), 60);
@@ -301,9 +302,7 @@ for (const [maxLossMs, takesOver] of [
 ] as const)
   test(`without lossless_renewals, renewals on a cut link count against max_loss=${maxLossMs}ms`, async () => {
     const { sites, a, b, cut, pass } = await witnessedPair({ maxLossMs, losslessRenewals: false });
-    const token = (await sites.settle(a.write('auth/token/create', { ttl: '24h' }))).text(
-      'auth.client_token',
-    );
+    const token = await sites.settle(tokenOf(a, { ttl: '24h' }));
     await pass(100);
     cut();
     for (let renewals = 0; renewals < 5; renewals++) {

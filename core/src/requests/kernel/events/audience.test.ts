@@ -5,6 +5,7 @@ import { parseEventFilter } from '../../../model/events/filter.ts';
 import { testRequest } from '../../../model/logical/testing/request.ts';
 import { eventPolicy } from '../../../testing/events.ts';
 import { Sites } from '../../../testing/sites.ts';
+import { tokenWith } from '../../../testing/tokens.ts';
 import { Audience } from './audience.ts';
 import type { Interest } from './rights.ts';
 
@@ -23,8 +24,7 @@ async function setUp() {
     more = '',
   ) => {
     const policy = `${eventPolicy([path])}path "kv/hidden" { capabilities = ["deny"] }${more}`;
-    await site.write(`sys/policy/${name}`, { policy });
-    const token = (await site.write('auth/token/create', { policies: [name] })).text('auth.client_token');
+    const token = await tokenWith(site, name, policy);
     const request = testRequest({ operation: 'read', path: 'sys/events/subscribe/*', token });
     const question = { ...request, wrapTtlMs: undefined };
     const filter = { matches: () => checked.push(name) > 0, dataPaths: undefined };

@@ -161,7 +161,8 @@ export async function mountedFixture(systemRoutes: readonly Route[] = [], checkW
     );
   }
 
-  return { ask, asksFor, store, env, deps, core, routes, revoked };
+  const write = (path: string, body: Json) => ask('update', path, { body });
+  return { ask, write, asksFor, store, env, deps, core, routes, revoked };
 }
 
 /** A response as a client reads it. `before` are the warnings about its request. */

@@ -4,10 +4,10 @@ import { mountedFixture, refused } from '../../kernel/testing/mounted.ts';
 import { systemRoutes } from '../routes.ts';
 
 test('cross-origin rules are off until set, and off again when deleted', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { ask, write } = await mountedFixture(systemRoutes);
   assert.deepEqual((await ask('read', 'sys/config/cors')).data, { enabled: false });
   const body = { allowed_origins: 'https://a.example,https://b.example', allowed_headers: ['X-One'] };
-  assert.deepEqual(await ask('update', 'sys/config/cors', { body }), { status: 204 });
+  assert.deepEqual(await write('sys/config/cors', body), { status: 204 });
   const rules = (await ask('read', 'sys/config/cors')).data as { allowed_headers: string[] };
   assert.deepEqual(
     { ...rules, allowed_headers: rules.allowed_headers.slice(-1) },
@@ -23,25 +23,24 @@ test('cross-origin rules are off until set, and off again when deleted', async (
 });
 
 test('cross-origin rules without a clear origin are refused', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { write } = await mountedFixture(systemRoutes);
   for (const body of [{}, { allowed_origins: [] }, { allowed_origins: '' }]) {
-    assert.deepEqual(await ask('update', 'sys/config/cors', { body }), {
+    assert.deepEqual(await write('sys/config/cors', body), {
       status: 400,
       errors: ['at least one origin or the wildcard must be provided'],
     });
   }
   refused(
-    await ask('update', 'sys/config/cors', { body: { allowed_origins: ['*', 'https://a.example'] } }),
+    await write('sys/config/cors', { allowed_origins: ['*', 'https://a.example'] }),
     400,
     "to allow all origins the '*' must be the only value for allowed_origins",
   );
 });
 
 test('headers of the web interface are set, shown, listed and removed whatever their case', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { ask, write } = await mountedFixture(systemRoutes);
   assert.deepEqual((await ask('list', 'sys/config/ui/headers')).data, { keys: [] });
-  const set = (name: string, values: unknown) =>
-    ask('update', `sys/config/ui/headers/${name}`, { body: { values } });
+  const set = (name: string, values: unknown) => write(`sys/config/ui/headers/${name}`, { values });
   assert.deepEqual(await set('x-frame-options', ['DENY', 'SAMEORIGIN']), { status: 204 });
   assert.deepEqual((await ask('list', 'sys/config/ui/headers')).data, { keys: ['X-Frame-Options'] });
   assert.deepEqual((await ask('read', 'sys/config/ui/headers/X-FRAME-OPTIONS')).data, { value: 'DENY' });
@@ -56,7 +55,7 @@ test('headers of the web interface are set, shown, listed and removed whatever t
 });
 
 test('headers that would break the response are refused', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { write } = await mountedFixture(systemRoutes);
   const cases: [string, unknown, string][] = [
     ['X-Vault-Token', ['x'], 'X-Vault headers cannot be set'],
     ['X-One', [], 'header and values must be specified'],
@@ -64,13 +63,13 @@ test('headers that would break the response are refused', async () => {
     ['X-One', ['a\r\nX-Two: b'], 'a header value has no line breaks'],
   ];
   for (const [name, values, error] of cases) {
-    refused(await ask('update', `sys/config/ui/headers/${name}`, { body: { values } }), 400, error);
+    refused(await write(`sys/config/ui/headers/${name}`, { values }), 400, error);
   }
 });
 
 test('the number of UI headers is limited', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
-  const set = (n: number) => ask('update', `sys/config/ui/headers/X-${n}`, { body: { values: ['v'] } });
+  const { ask, write } = await mountedFixture(systemRoutes);
+  const set = (n: number) => write(`sys/config/ui/headers/X-${n}`, { values: ['v'] });
   for (let n = 0; n < 64; n++) assert.equal((await set(n)).status, 204);
   assert.deepEqual((await set(64)).errors, ['at most 64 headers can be set']);
   assert.equal((await set(0)).status, 204);

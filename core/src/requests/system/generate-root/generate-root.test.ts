@@ -17,13 +17,13 @@ async function start(
   path: string,
   body: Body = {},
 ): Promise<{ nonce: string; otp: string }> {
-  const answer = await node.ask('update', `${path}/attempt`, { body });
+  const answer = await node.write(`${path}/attempt`, body);
   assert.equal(answer.status, 200);
   return answer.body;
 }
 
 async function token(node: SystemNode, encoded: unknown, otp: string): Promise<string> {
-  const { body } = await node.ask('update', 'sys/decode-token', { body: { encoded_token: encoded, otp } });
+  const { body } = await node.write('sys/decode-token', { encoded_token: encoded, otp });
   return String(body.data.token);
 }
 
@@ -31,7 +31,7 @@ describe('sys/generate-root', () => {
   test('generates a root token that works, from hex and base64 shares', async () => {
     const { node, keys } = await openNode();
     const { nonce, otp } = await start(node, ROOT);
-    const first = await node.ask('update', `${ROOT}/update`, { body: { key: keys[0], nonce } });
+    const first = await node.write(`${ROOT}/update`, { key: keys[0], nonce });
     assert.deepEqual(first.body, {
       nonce,
       started: true,
@@ -45,7 +45,7 @@ describe('sys/generate-root', () => {
       otp_length: 0,
     });
     const key = toBase64(fromHex(keys[1] ?? '') ?? new Uint8Array());
-    const last = (await node.ask('update', `${ROOT}/update`, { body: { key, nonce } })).body;
+    const last = (await node.write(`${ROOT}/update`, { key, nonce })).body;
     assert.deepEqual([last.complete, last.encoded_root_token], [true, last.encoded_token]);
     const made = await token(node, last.encoded_token, otp);
     assert.equal((await node.ask('read', 'sys/host-info', { token: made })).status, 200);
@@ -55,10 +55,8 @@ describe('sys/generate-root', () => {
     const { node, keys } = await openNode();
     const started = await node.ask('update', 'sys/generate-root-token/attempt');
     const { nonce, otp } = started.body.data;
-    await node.ask('update', `${ROOT}/update`, { body: { key: keys[0], nonce } });
-    const last = await node.ask('update', 'sys/generate-root-token/update', {
-      body: { key: keys[1], nonce },
-    });
+    await node.write(`${ROOT}/update`, { key: keys[0], nonce });
+    const last = await node.write('sys/generate-root-token/update', { key: keys[1], nonce });
     const made = await token(node, last.body.data.encoded_token, otp);
     const rotated = await node.ask('update', 'sys/rotate/keyring', { token: made });
     assert.equal(rotated.status, 204);
@@ -72,7 +70,7 @@ describe('sys/generate-root', () => {
     const { nonce } = await start(node, ROOT, { otp });
     let last: AnyJson;
     for (const key of keys.slice(0, 2)) {
-      last = (await node.ask('update', `${ROOT}/update`, { body: { key, nonce } })).body;
+      last = (await node.write(`${ROOT}/update`, { key, nonce })).body;
     }
     const made = await token(node, last.encoded_token, otp);
     assert.match(made, /^[0-9a-f-]{36}$/);
@@ -85,7 +83,7 @@ describe('sys/generate-root', () => {
     const body = { key: 'a'.repeat(66), nonce: 'x' };
     refused(await node.ask('read', `${ROOT}/attempt`), 400, uninitialized);
     refused(await node.ask('update', `${ROOT}/attempt`), 400, uninitialized);
-    refused(await node.ask('update', `${ROOT}/update`, { body }), 400, uninitialized);
+    refused(await node.write(`${ROOT}/update`, body), 400, uninitialized);
     const { rootToken } = await node.open();
     refused(
       await node.ask('update', `${ROOT}/update`),
@@ -93,13 +91,13 @@ describe('sys/generate-root', () => {
       "'key' must be specified in request body as JSON",
     );
     refused(
-      await node.ask('update', `${ROOT}/update`, { body: { key: '?' } }),
+      await node.write(`${ROOT}/update`, { key: '?' }),
       400,
       "'key' must be a valid hex or base64 string",
     );
     await node.ask('update', 'sys/seal', { token: rootToken });
     refused(await node.ask('read', `${ROOT}/attempt`), 503, 'Vault is sealed');
-    refused(await node.ask('update', `${ROOT}/update`, { body }), 503, 'Vault is sealed');
+    refused(await node.write(`${ROOT}/update`, body), 503, 'Vault is sealed');
     refused(await node.ask('delete', `${ROOT}/attempt`), 503, 'Vault is sealed');
   });
 
@@ -140,7 +138,7 @@ describe('generate-operation-token', () => {
     refused(await node.ask('read', `${OPERATION_TOKEN}/attempt`), 400, elsewhere);
     refused(await node.ask('update', `${OPERATION_TOKEN}/attempt`), 400, elsewhere);
     refused(await node.ask('delete', `${OPERATION_TOKEN}/attempt`), 400, elsewhere);
-    refused(await node.ask('update', `${OPERATION_TOKEN}/update`, { body }), 400, elsewhere);
+    refused(await node.write(`${OPERATION_TOKEN}/update`, body), 400, elsewhere);
     for (const role of ['dr-secondary', 'fenced'] as const) {
       node.become(role);
       await start(node, OPERATION_TOKEN);
@@ -172,13 +170,13 @@ describe('generate-operation-token', () => {
     assert.equal((await node.ask('delete', `${ROOT}/attempt`, { body: { nonce: root.nonce } })).status, 204);
     const { nonce, otp } = await start(node, OPERATION_TOKEN);
     refused(
-      await node.ask('update', `${ROOT}/update`, { body: { key: keys[0], nonce } }),
+      await node.write(`${ROOT}/update`, { key: keys[0], nonce }),
       400,
       'incorrect strategy supplied; a generate root operation of another type is already in progress',
     );
     let last: AnyJson;
     for (const key of keys.slice(1)) {
-      last = (await node.ask('update', `${OPERATION_TOKEN}/update`, { body: { key, nonce } })).body;
+      last = (await node.write(`${OPERATION_TOKEN}/update`, { key, nonce })).body;
     }
     assert.deepEqual([last.complete, last.encoded_root_token], [true, '']);
     assert.deepEqual([await token(node, last.encoded_token, otp)], node.operationTokens);
@@ -194,7 +192,7 @@ describe('a ceremony that the configuration does not open', () => {
     refused(await node.ask('read', `${ROOT}/attempt`), 403, PERMISSION_DENIED);
     refused(await node.ask('update', `${ROOT}/attempt`), 403, PERMISSION_DENIED);
     refused(await node.ask('delete', `${ROOT}/attempt`), 403, PERMISSION_DENIED);
-    refused(await node.ask('update', `${ROOT}/update`, { body }), 403, PERMISSION_DENIED);
+    refused(await node.write(`${ROOT}/update`, body), 403, PERMISSION_DENIED);
     const reader = await node.tokenWith(`path "${ROOT}/attempt" { capabilities = ["read"] }`);
     assert.equal((await node.ask('read', `${ROOT}/attempt`, { token: reader })).status, 200);
     refused(await node.ask('update', `${ROOT}/attempt`, { token: reader }), 403, DENIED_BY_POLICY);
@@ -215,7 +213,7 @@ describe('a ceremony that the configuration does not open', () => {
 describe('sys/decode-token', () => {
   test('refuses a pair that does not fit', async () => {
     const node = await systemNode();
-    const decode = (body: Body) => node.ask('update', 'sys/decode-token', { body });
+    const decode = (body: Body) => node.write('sys/decode-token', body);
     refused(await decode({ otp: 'x' }), 400, "provided 'encoded_token' or 'otp' is empty");
     refused(
       await decode({ encoded_token: 'AAAA', otp: 'x' }),

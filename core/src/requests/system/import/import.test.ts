@@ -7,11 +7,11 @@ import { mountedFixture } from '../../kernel/testing/mounted.ts';
 import { importRoutes } from './routes.ts';
 
 async function importing() {
-  const { ask, store, deps } = await mountedFixture(importRoutes);
+  const { ask, write, store, deps } = await mountedFixture(importRoutes);
   return {
     mount: (path: string, type: string) =>
       store.transact((tx) => addMount(tx, deps, { table: 'mounts', path, type })),
-    write: (path: string, body: Json) => ask('update', path, { body }),
+    write,
     read: async (path: string, query = {}) => Object((await ask('read', path, { query })).data),
   };
 }

@@ -36,20 +36,20 @@ test('the catalog can be queried by kind and by backend', async () => {
 });
 
 test('everything in the catalog can really be mounted', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
+  const { ask, write } = await mountedFixture(systemRoutes);
   const { data } = await ask('read', 'sys/plugins/catalog');
   const { auth, secret } = data as Record<string, string[]>;
   for (const type of secret ?? []) {
-    assert.deepEqual(await ask('update', `sys/mounts/try-${type}`, { body: { type } }), { status: 204 });
+    assert.deepEqual(await write(`sys/mounts/try-${type}`, { type }), { status: 204 });
   }
   for (const type of auth ?? []) {
-    assert.deepEqual(await ask('update', `sys/auth/try-${type}`, { body: { type } }), { status: 204 });
+    assert.deepEqual(await write(`sys/auth/try-${type}`, { type }), { status: 204 });
   }
 });
 
 test('a reload of mounts completes at once, and names the paths that are not mounts', async () => {
-  const { ask } = await mountedFixture(systemRoutes);
-  const reload = (body: Record<string, unknown>) => ask('update', 'sys/plugins/reload/backend', { body });
+  const { write } = await mountedFixture(systemRoutes);
+  const reload = (body: Record<string, unknown>) => write('sys/plugins/reload/backend', body);
   const mounts = { mounts: 'cubbyhole/,sys/auth/token' };
   assert.match(JSON.stringify((await reload(mounts)).data), /"reload_id":"[\da-f-]{36}"/);
   assert.equal((await reload({ plugin: 'kv', scope: 'global' })).status, 202);

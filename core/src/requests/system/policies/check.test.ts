@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Sites } from '../../../testing/sites.ts';
 import { Team } from '../../../testing/teams.ts';
+import { tokenWith } from '../../../testing/tokens.ts';
 import { handlerFixture } from '../../kernel/testing/call.ts';
 import { policiesAclNameRoute } from './acl.ts';
 import { policiesCheckRoute } from './check.ts';
@@ -59,10 +60,7 @@ test('a path in a child namespace is read as its handler reads it, and its mount
   const policy = `path "red/sys/policies/acl/*" { capabilities = ["read"] }
 path "red/sys/policies/acl/Admin" { capabilities = ["deny"] }
 path "sys/policies/check" { capabilities = ["update"] }`;
-  await root.write('sys/policies/acl/parent', { policy });
-  const user = root.with(
-    (await root.write('auth/token/create', { policies: ['parent'] })).text('auth.client_token'),
-  );
+  const user = root.with(await tokenWith(root, 'parent', policy));
   for (const [path, may] of [
     ['red/sys/policies/acl/admin', ['deny']],
     ['red/sys/policies/acl/default', ['read']],

@@ -7,12 +7,12 @@ import { openNode, refused, type SystemNode, systemNode } from '../testing/syste
 type Body = Record<string, unknown>;
 
 const update = (node: SystemNode, key: string | undefined, nonce: unknown) =>
-  node.ask('update', 'sys/rekey/update', { body: { key, nonce } });
+  node.write('sys/rekey/update', { key, nonce });
 const verify = (node: SystemNode, key: string | undefined, nonce: unknown) =>
-  node.ask('update', 'sys/rekey/verify', { body: { key, nonce } });
+  node.write('sys/rekey/verify', { key, nonce });
 
 async function start(node: SystemNode, body: Body) {
-  const answer = await node.ask('update', 'sys/rekey/init', { body });
+  const answer = await node.write('sys/rekey/init', body);
   assert.equal(answer.status, 200, JSON.stringify(answer.body));
   return answer.body;
 }
@@ -28,7 +28,7 @@ async function rekey(node: SystemNode, keys: readonly string[], body: Body) {
 /** Seals the node and returns whether these shares unseal it. */
 async function opens(node: SystemNode, rootToken: string, keys: readonly string[]): Promise<boolean> {
   await node.ask('update', 'sys/seal', { token: rootToken });
-  for (const key of keys) await node.ask('update', 'sys/unseal', { body: { key } });
+  for (const key of keys) await node.write('sys/unseal', { key });
   return !node.barrier.sealed();
 }
 
@@ -51,7 +51,7 @@ describe('a rekey', () => {
       last.keys,
     );
     assert.equal(await opens(node, rootToken, keys), false);
-    await node.ask('update', 'sys/unseal', { body: { reset: true } });
+    await node.write('sys/unseal', { reset: true });
     assert.equal(await opens(node, rootToken, last.keys.slice(2)), true);
     const status = (await node.ask('read', 'sys/seal-status')).body;
     assert.deepEqual([status.n, status.t], [5, 3]);
@@ -114,7 +114,7 @@ describe('a rekey', () => {
     const node = await systemNode();
     refused(await node.ask('read', 'sys/rekey/init'), 400, 'server is not yet initialized');
     const { keys } = await node.open();
-    const init = (body: Body) => node.ask('update', 'sys/rekey/init', { body });
+    const init = (body: Body) => node.write('sys/rekey/init', body);
     refused(
       await init({ secret_shares: 1, secret_threshold: 1, backup: true }),
       400,
@@ -215,7 +215,7 @@ describe('a rekey with verification', () => {
     );
     assert.deepEqual((await verify(node, last.keys[2], nonce)).body, { nonce, complete: true });
     assert.equal(await opens(node, rootToken, keys.slice(0, 2)), false);
-    await node.ask('update', 'sys/unseal', { body: { reset: true } });
+    await node.write('sys/unseal', { reset: true });
     assert.equal(await opens(node, rootToken, last.keys.slice(1)), true);
   });
 

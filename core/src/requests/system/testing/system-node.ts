@@ -21,7 +21,7 @@ import { SingleNode } from '../../../model/ha/single-node.ts';
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { pathHelp } from '../../../model/logical/path-help.ts';
-import type { Feed, Request } from '../../../model/logical/request.ts';
+import type { Feed, Json, Request } from '../../../model/logical/request.ts';
 import { type AnyJson, testRequest } from '../../../model/logical/testing/request.ts';
 import { createDefaultMounts } from '../../../model/mounts/builtin.ts';
 import { createDefaultPolicies, putPolicy } from '../../../model/policy/policies.ts';
@@ -284,6 +284,7 @@ export async function systemNode(
     core,
     barrier,
     ask,
+    write: (path: string, body: Json) => ask('update', path, { body }),
     open,
     operationTokens,
     /** The headers of the latest response. */
@@ -309,11 +310,12 @@ export async function systemNode(
 
 export type SystemNode = Awaited<ReturnType<typeof systemNode>>;
 
-/** An unsealed `systemNode`. `ask` sends the root token, unless it is given another. */
+/** An unsealed `systemNode`. `ask` and `write` send the root token, and those of `node` none. */
 export async function openNode(...options: Parameters<typeof systemNode>) {
   const node = await systemNode(...options);
   const { keys, rootToken } = await node.open();
-  return { node, keys, rootToken, ask: clientOf(node, rootToken) };
+  const ask = clientOf(node, rootToken);
+  return { node, keys, rootToken, ask, write: (path: string, body: Json) => ask('update', path, { body }) };
 }
 
 /** Returns a function that sends requests, by default with `token`.  */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SafetySettings } from '../../../../replication/dr/safety/settings.ts';
 import { DR, Sites } from '../../../../testing/sites.ts';
+import { tokenOf } from '../../../../testing/tokens.ts';
 
 /** Three accounts and a token have about 10 s left when an outage of 30 s begins. */
 async function afterOutage(how: 'crash' | 'demotion', safety: Partial<SafetySettings> = {}) {
@@ -11,7 +12,7 @@ async function afterOutage(how: 'crash' | 'demotion', safety: Partial<SafetySett
     leases.push((await a.read('accounts/creds/app')).at('lease_id'));
     await a.write('sys/leases/renew', { lease_id: leases[n], increment: 11 });
   }
-  const token = (await a.write('auth/token/create', { ttl: '11s' })).text('auth.client_token');
+  const token = await tokenOf(a, { ttl: '11s' });
   await sites.inSync(a, b);
   await (how === 'crash' ? a.vault.close() : a.write(`${DR}/primary/demote`));
   await clock.advance(30_000);
@@ -49,8 +50,7 @@ test('a planned failover loses no renewal, and gives no grace', async () => {
 
 test('with token_grace a renewable token and its child outlast the outage, within their maximum', async () => {
   const { sites, a, b, clock } = await Sites.pair({ tokenGrace: true });
-  const create = async (body: object, parent?: string) =>
-    (await a.write('auth/token/create', { ttl: '11s', ...body }, parent)).text('auth.client_token');
+  const create = (body: object, parent?: string) => tokenOf(a, { ttl: '11s', ...body }, parent);
   const [renewed, idle] = [await create({}), await create({})];
   const tokens = [
     renewed,

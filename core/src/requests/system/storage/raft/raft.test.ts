@@ -52,7 +52,7 @@ test('a DR secondary shows its node for a DR operation token, to updates and to 
   node.become('dr-secondary');
   const path = 'sys/storage/raft/configuration';
   const body = { dr_operation_token: DR_TOKEN };
-  assert.deepEqual(data(await node.ask('update', path, { body })), PEERS);
+  assert.deepEqual(data(await node.write(path, body)), PEERS);
   assert.deepEqual(data(await node.ask('read', path, { token: DR_TOKEN })), PEERS);
   refused(await node.ask('read', path, { token }), 403, 'permission denied');
   refused(await node.ask('update', path, { token }), 403, 'permission denied');
@@ -115,7 +115,7 @@ test('autopilot sees one healthy voter', async () => {
   );
   node.become('dr-secondary');
   const body = { dr_operation_token: DR_TOKEN };
-  const there = data(await node.ask('update', 'sys/storage/raft/autopilot/state', { body }));
+  const there = data(await node.write('sys/storage/raft/autopilot/state', body));
   assert.equal(there.leader, 'n1');
 });
 
@@ -128,7 +128,7 @@ test('settings of autopilot start at the defaults of Vault and keep what is set'
   assert.deepEqual(data(await node.ask('read', AUTOPILOT, { token })), changed);
   node.become('dr-secondary');
   const update = (more: Readonly<Record<string, unknown>>) =>
-    node.ask('update', AUTOPILOT, { body: { dr_operation_token: DR_TOKEN, ...more } });
+    node.write(AUTOPILOT, { dr_operation_token: DR_TOKEN, ...more });
   assert.deepEqual(data(await update({})), changed);
   assert.equal((await update({ min_quorum: 5 })).status, 204);
   assert.deepEqual(data(await update({})), { ...changed, min_quorum: 5 });
