@@ -34,8 +34,8 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'a-removed-member-stays',
     file: `${REPLICATION}/put-back/of-identity.ts`,
-    find: 'grantsNothing ? await restriction() : {}',
-    replace: '{}',
+    find: 'grantsNothing ? await restriction() : RESTRICTS',
+    replace: 'RESTRICTS',
     breaks: 'a member who was removed from a group keeps its policies after the rejoin',
   },
   {

@@ -6,6 +6,7 @@
 
 import { type Bytes, sameValue } from '../../base/bytes.ts';
 import { Memory } from '../../base/memory.ts';
+import { badRequest } from '../../base/refusal.ts';
 import { getJson, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../storage/barrier/store.ts';
 import { type HeldPolicies, roleOnlyNarrows, roleOnlyWidens } from '../policy/widening.ts';
@@ -231,6 +232,24 @@ export async function copyRows(
   };
 }
 
+/**
+ * Like `copyRows`, for rows that need a check, or that have index entries. `store` writes them, and may call `copy` for the
+ * plain copy.
+ */
+export function copyingBy(
+  store: (at: PutBackContext, rows: LostRows, copy: PutBackPlan['apply']) => Promise<void> | void,
+): (at: PutBackContext, rows: LostRows) => Promise<PutBackPlan> {
+  return async (at, rows) => {
+    const plan = await copyRows(at, rows);
+    return { ...plan, apply: () => store(at, rows, plan.apply) };
+  };
+}
+
+/** Turns a plan into a conflict that no `cas` overrides. */
+export function refused(plan: Omit<PutBackPlan, 'state' | 'apply'>, danger: string): PutBackPlan {
+  return { ...plan, state: 'conflict', danger, apply: () => Promise.reject(badRequest(danger)) };
+}
+
 /** The rule for items that are one row each, `<stored><name>`, and that clients write at `<path><name>`. */
 export function namedRows(kind: string, stored: string, path: string): PutBack {
   return {
@@ -256,10 +275,7 @@ export function settingRow(stored: string, path: string, restrictions?: Restrict
   };
 }
 
-/**
- * A restriction without fields, `{}`, stands for a whole write that waits for an operator. Counts every change as a restriction, including a creation and
- * a deletion.
- */
+/** Counts every change as a restriction, including a creation and a deletion. */
 export const alwaysRestricts: Restrictions = async () => [RESTRICTS];
 
 /**
@@ -276,28 +292,29 @@ export const ifPresent: Restrictions = async ({ view }, rows) => {
  * method: the role of a secrets engine also serves to renew and revoke its secrets.
  */
 export const unlessWidened: Restrictions = async (at, rows) => {
-  const { tx, view, mount } = at;
-  const [key, stored] = onlyRow(rows);
-  const here = await getJson<{ readonly policies?: unknown; readonly groups?: unknown }>(view, key);
+  const { tx, mount } = at;
+  const { lost, here } = await versionsOf<{ readonly policies?: unknown; readonly groups?: unknown }>(
+    at,
+    rows,
+  );
   if (here === undefined) return [];
-  if (stored === undefined) {
+  if (lost === undefined) {
     // Who is named in a mapping can also log in without it, and would escape its deny rules.
     const { policies = [], groups = [] } = here;
     const isSafe = await roleOnlyNarrows(at, { policies, groups }, { policies: [], groups: [] });
-    return [mount.table === 'auth' && isSafe ? NARROWS : {}];
+    return [mount.table === 'auth' && isSafe ? NARROWS : RESTRICTS];
   }
-  const lost = parseJsonEntry(stored);
   if (await roleOnlyWidens(tx, here, lost)) return [];
-  return [(await roleOnlyNarrows(at, here, lost)) ? NARROWS : {}];
+  return [(await roleOnlyNarrows(at, here, lost)) ? NARROWS : RESTRICTS];
 };
 
 /** Like `ifPresent`, for rows that hold one credential each. */
 export const revokesIfDeleted: Restrictions = async (at, rows, plan) =>
-  (await ifPresent(at, rows, plan)).map(() => (plan.action === 'delete' ? REVOKES : {}));
+  (await ifPresent(at, rows, plan)).map(() => (plan.action === 'delete' ? REVOKES : RESTRICTS));
 
 /** Like `unlessDeleted`, for rows that each record a revocation. */
 export const revokesIfNew: Restrictions = async ({ isNew }, _rows, { action }) =>
-  action === 'write' ? [isNew ? REVOKES : {}] : [];
+  action === 'write' ? [isNew ? REVOKES : RESTRICTS] : [];
 
 /** Counts every write but a deletion as a restriction. It is for rows that forbid something. */
 export const unlessDeleted: Restrictions = async (_at, _rows, { action }) =>
@@ -307,6 +324,26 @@ export const unlessDeleted: Restrictions = async (_at, _rows, { action }) =>
 export function onlyRow(rows: LostRows): readonly [key: string, value: Bytes | undefined] {
   const [row = ['', undefined] as const] = rows;
   return row;
+}
+
+/** The JSON document of a write that has one row. Undefined for a deletion. */
+export function lostDocument<T>(rows: LostRows): T | undefined {
+  const [, stored] = onlyRow(rows);
+  return stored && parseJsonEntry<T>(stored);
+}
+
+/** Like `lostDocument`, with its key and with this cluster's version of it. */
+export async function versionsOf<T>(
+  { view }: PutBackContext,
+  rows: LostRows,
+): Promise<{ readonly key: string; readonly lost: T | undefined; readonly here: T | undefined }> {
+  const [key] = onlyRow(rows);
+  return { key, lost: lostDocument<T>(rows), here: await getJson<T>(view, key) };
+}
+
+/** The rest of the key of a write that has one row, after `prefix`. */
+export function nameBelow(prefix: string, rows: LostRows): string {
+  return onlyRow(rows)[0].slice(prefix.length);
 }
 
 /**

@@ -12,7 +12,7 @@ import { isIdentifier } from '../../base/identifier.ts';
 import { sameJson } from '../../base/json.ts';
 import { badRequest } from '../../base/refusal.ts';
 import { getJson, jsonEntry, parseJsonEntry } from '../../storage/barrier/json-entry.ts';
-import type { ReadTx } from '../../storage/barrier/store.ts';
+import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
 import type { MountEntry } from '../mounts/mount.ts';
 import type { Context } from './context.ts';
 import {
@@ -179,6 +179,30 @@ export function ifKnown(rule: RecoverKey): RecoverKey {
 /** Whether `writes` has every write to these keys, in any namespace. */
 export function hasAllWrites({ isKnown, elsewhere }: WritesSinceSnapshot, keys: RegExp): boolean {
   return isKnown && ![...elsewhere.keys()].some((key) => keys.test(key));
+}
+
+/** Runs a recovery rule as in an empty mount, and returns what it would store at `key`. Nothing is written. */
+export async function recoveredValue(
+  recover: RecoverKey | undefined,
+  at: RecoveryContext & { readonly isCopy?: boolean },
+  key: string,
+  value: Bytes | undefined,
+): Promise<Bytes | undefined> {
+  const entries = new Map<string, Bytes>();
+  const view: Tx = {
+    get: async (one) => entries.get(one),
+    async parsed(one, parse) {
+      const stored = entries.get(one);
+      return stored && parse(stored);
+    },
+    list: async () => [],
+    scan: async () => [],
+    put: (one, stored) => void entries.set(one, stored),
+    delete: (one) => void entries.delete(one),
+    afterCommit: () => undefined,
+  };
+  await recover?.({ isCopy: false, ...at, view }, key, value);
+  return entries.get(key);
 }
 
 /** Builds the put-back context for a recovery, in which this cluster may have changed every row. */

@@ -5,8 +5,7 @@
  */
 
 import { type Bytes, sameValue } from '../../base/bytes.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import { viewOf } from '../../storage/barrier/view.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { LostRule } from './lost-writes.ts';
 import {
   lastStored,
@@ -14,6 +13,7 @@ import {
   planByRule,
   type RecoverKey,
   type RecoveryContext,
+  recoveredValue,
 } from './recovery.ts';
 
 /**
@@ -109,21 +109,4 @@ export function lastWritten(
 /** The last value that the key had, in the later writes or at the restore point. */
 export async function lastValue({ later, past }: RecoveryContext, key: string): Promise<Bytes | undefined> {
   return lastStored(later, key, undefined) ?? past.view.get(key);
-}
-
-/** Runs a recovery rule as in an empty mount, and returns what it stores at `key`. Its index entries are dropped. */
-async function recoveredValue(
-  recover: RecoverKey,
-  at: RestoreContext,
-  key: string,
-  value: Bytes | undefined,
-): Promise<Bytes | undefined> {
-  const written = new Map<string, Bytes>();
-  const view: Tx = {
-    ...viewOf(at.view, ''),
-    get: async (read) => written.get(read),
-    put: (stored, bytes) => void written.set(stored, bytes),
-  };
-  await recover({ ...at, view }, key, value);
-  return written.get(key);
 }

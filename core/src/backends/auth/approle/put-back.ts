@@ -9,7 +9,7 @@ import { paceOf } from '../../../base/pace.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { wasEnded } from '../../../model/logical/ended-marks.ts';
 import {
-  copyRows,
+  copyingBy,
   type LostRows,
   namedRows,
   onlyRow,
@@ -20,6 +20,7 @@ import {
   type Restriction,
   unlessWidened,
   usesLeft,
+  versionsOf,
 } from '../../../model/logical/lost-writes.ts';
 import { mountPrefix } from '../../../model/mounts/mount.ts';
 import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
@@ -64,12 +65,14 @@ export const rolePutBack: PutBack = {
     const { name } = (await replacedRoleId(at, rows))?.here ?? {};
     return name === undefined ? undefined : ({ metadata }) => metadata['role_name'] === name;
   },
-  plan: async (at, rows) => ({
-    ...(await copyRows(at, rows)),
-    async apply() {
-      const [key, lost] = onlyRow(rows);
-      await replaceRole(at, await getJson<Role>(at.view, key), lost && parseJsonEntry<Role>(lost));
-    },
+  plan: copyingBy(async (at, rows) => {
+    const { lost, here } = await versionsOf<Role>(at, rows);
+    // The secret IDs that are not yet cleared would become valid again.
+    if (lost !== undefined && (await isClearingSecretIdsOf(secretIdsOf(at, lost), lost)))
+      throw badRequest('this cluster is still removing the secret IDs of the deleted role; try again');
+    if (here !== undefined && here.uuid !== lost?.uuid) await removeSecretIdsEverywhere(at, here);
+    if (lost !== undefined) await putRole(at.view, at.env, lost, here);
+    else if (here !== undefined) await deleteRole(at.view, at.env, here);
   }),
 };
 
@@ -107,11 +110,10 @@ export const secretIdPutBack: PutBack = {
 };
 
 /** Returns the role and its lost role ID, if the lost writes replaced that of this cluster's role. */
-async function replacedRoleId({ view, untouched }: PutBackContext, rows: LostRows) {
-  const [key, stored] = onlyRow(rows);
-  const [lost, here] = [stored && parseJsonEntry<Role>(stored), await getJson<Role>(view, key)];
+async function replacedRoleId(at: PutBackContext, rows: LostRows) {
+  const { lost, here } = await versionsOf<Role>(at, rows);
   const isReplaced =
-    untouched && here !== undefined && lost?.uuid === here.uuid && lost.roleId !== here.roleId;
+    at.untouched && here !== undefined && lost?.uuid === here.uuid && lost.roleId !== here.roleId;
   return isReplaced ? { here, roleId: lost.roleId } : undefined;
 }
 
@@ -120,9 +122,8 @@ async function replacedRoleId({ view, untouched }: PutBackContext, rows: LostRow
  * lack their deletions, which follow in the background. Those that this cluster has issued since remain.
  */
 async function orphanedSecretIds(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
-  const { view, env, untouched, wasDeleted, isNew, since = Number.POSITIVE_INFINITY } = at;
-  const [key, stored] = onlyRow(rows);
-  const [lost, here] = [stored && parseJsonEntry<Role>(stored), await getJson<Role>(view, key)];
+  const { env, untouched, wasDeleted, isNew, since = Number.POSITIVE_INFINITY } = at;
+  const { lost, here } = await versionsOf<Role>(at, rows);
   if (!wasDeleted || isNew || here === undefined || here.uuid === lost?.uuid) return [];
   if (lost === undefined && untouched) return [];
   const ids = secretIdsOf(at, here);
@@ -148,19 +149,6 @@ async function secretIdsIn({ view, env }: PutBackContext, rows: LostRows) {
 /** Whether a client has registered the secret ID again on this cluster. */
 function isCreatedHere({ untouched, since }: PutBackContext, { creationTime }: SecretId): boolean {
   return !untouched && since !== undefined && creationTime >= since;
-}
-
-async function replaceRole(
-  at: PutBackContext,
-  here: Role | undefined,
-  lost: Role | undefined,
-): Promise<void> {
-  // The secret IDs that are not yet cleared would become valid again.
-  if (lost !== undefined && (await isClearingSecretIdsOf(secretIdsOf(at, lost), lost)))
-    throw badRequest('this cluster is still removing the secret IDs of the deleted role; try again');
-  if (here !== undefined && here.uuid !== lost?.uuid) await removeSecretIdsEverywhere(at, here);
-  if (lost !== undefined) await putRole(at.view, at.env, lost, here);
-  else if (here !== undefined) await deleteRole(at.view, at.env, here);
 }
 
 /**

@@ -9,15 +9,14 @@ import {
   copyRows,
   type LostRows,
   namedRows,
-  onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
   revokesIfNew,
+  versionsOf,
 } from '../../../model/logical/lost-writes.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { rootKeyPutBack } from '../../accounts/aws-root-key.ts';
-import { ACCESS_LIST, type AccessEntry, getAccessEntry } from './access-list.ts';
+import { ACCESS_LIST, type AccessEntry } from './access-list.ts';
 import { CLIENT_CONFIG } from './client-config.ts';
 
 const OTHER_NONCE =
@@ -43,10 +42,8 @@ export const accessListPutBack: PutBack = {
  */
 async function planAccessEntry(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
   const plan = await copyRows(at, rows);
-  const [key, stored] = onlyRow(rows);
-  const here = await getAccessEntry(at.view, key.slice(ACCESS_LIST.length));
-  if (stored === undefined || here === undefined) return plan;
-  const lost = parseJsonEntry<AccessEntry>(stored);
+  const { lost, here } = await versionsOf<AccessEntry>(at, rows);
+  if (lost === undefined || here === undefined) return plan;
   // Two empty nonces mean that the single permitted login happened twice.
   const isSameClient =
     lost.nonce === here.nonce && (lost.nonce !== '' || lost.creationTime === here.creationTime);

@@ -5,8 +5,9 @@
 import { toHex } from '../../../base/bytes.ts';
 import { eachSerial } from '../../../base/x509/revocation-list.ts';
 import {
-  copyRows,
+  copyingBy,
   type LostRows,
+  onlyRow,
   type PutBack,
   type PutBackContext,
   REVOKES,
@@ -23,20 +24,13 @@ export const crlPutBack: PutBack = {
     const name = nameOf(key);
     return name && `crls/${name}`;
   },
-  async plan(at, rows) {
-    const copy = await copyRows(at, rows);
-    const [key = ''] = rows.keys();
-    const name = nameOf(key) ?? '';
-    return {
-      ...copy,
-      async apply() {
-        // If this cluster has changed the CRL since, delete its version first: it may have groups that the lost one lacks.
-        const here = at.untouched ? undefined : await getOrigin(at.view, name);
-        if (here !== undefined) deleteList(at.view, name, here);
-        await copy.apply();
-      },
-    };
-  },
+  plan: copyingBy(async ({ view, untouched }, rows, copy) => {
+    const name = nameOf(onlyRow(rows)[0]) ?? '';
+    // If this cluster has changed the CRL since, delete its version first: it may have groups that the lost one lacks.
+    const here = untouched ? undefined : await getOrigin(view, name);
+    if (here !== undefined) deleteList(view, name, here);
+    await copy();
+  }),
   async restrictions(at, rows, { action }) {
     if (action !== 'write') return [];
     return [(await keepsSerials(at, rows)) ? REVOKES : { isCredential: true }];

@@ -2,12 +2,17 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import type { Route } from '../../../model/logical/context.ts';
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
-import { ifPresent, NARROWS, onlyRow, type Restrictions } from '../../../model/logical/lost-writes.ts';
+import {
+  ifPresent,
+  NARROWS,
+  RESTRICTS,
+  type Restrictions,
+  versionsOf,
+} from '../../../model/logical/lost-writes.ts';
 import { recoverableDocuments } from '../../../model/logical/recovery.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
 import { roleOnlyNarrows, roleOnlyWidens } from '../../../model/policy/widening.ts';
-import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { CONFIG, configRoute } from './config.ts';
 import { loginRoute } from './login.ts';
 import { type Mapping, mappingRoutes, policiesIn, TEAMS, USERS } from './mappings.ts';
@@ -23,12 +28,10 @@ export const githubRoutes: readonly Route[] = [configRoute, ...mappingRoutes, lo
  * in without it, and its policy may deny.
  */
 const restrictions: Restrictions = async (at, rows) => {
-  const { tx, view } = at;
-  const [key, lost] = onlyRow(rows);
-  const before = { policies: policiesIn(await getJson<Mapping>(view, key)) };
-  const after = { policies: policiesIn(lost && parseJsonEntry<Mapping>(lost)) };
-  if (await roleOnlyWidens(tx, before, after)) return [];
-  return [(await roleOnlyNarrows(at, before, after)) ? NARROWS : {}];
+  const { lost, here } = await versionsOf<Mapping>(at, rows);
+  const [before, after] = [{ policies: policiesIn(here) }, { policies: policiesIn(lost) }];
+  if (await roleOnlyWidens(at.tx, before, after)) return [];
+  return [(await roleOnlyNarrows(at, before, after)) ? NARROWS : RESTRICTS];
 };
 
 const githubKeys: KeyTable = keyTable([

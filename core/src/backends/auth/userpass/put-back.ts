@@ -8,15 +8,16 @@ import { sameJson } from '../../../base/json.ts';
 import {
   copyRows,
   type LostRows,
+  nameBelow,
   namedRows,
-  onlyRow,
   type PutBack,
   type PutBackContext,
+  RESTRICTS,
   REVOKES,
   type Restriction,
+  versionsOf,
 } from '../../../model/logical/lost-writes.ts';
 import { roleOnlyNarrows, roleOnlyWidens } from '../../../model/policy/widening.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { DUMMY_HASH, getUser, putUser, USERS, type User } from './user.ts';
 
 /** How much earlier than its commit a handler may have read the clock. */
@@ -39,10 +40,8 @@ export const userpassPutBack: PutBack = {
 
 type Users = { readonly name: string; readonly lost: User | undefined; readonly here: User | undefined };
 
-async function usersOf({ view }: PutBackContext, rows: LostRows): Promise<Users> {
-  const [key, stored] = onlyRow(rows);
-  const name = key.slice(USERS.length);
-  return { name, lost: stored && parseJsonEntry<User>(stored), here: await getUser(view, name) };
+async function usersOf(at: PutBackContext, rows: LostRows): Promise<Users> {
+  return { name: nameBelow(USERS, rows), ...(await versionsOf<User>(at, rows)) };
 }
 
 /**
@@ -97,5 +96,5 @@ async function restrictions(at: PutBackContext, rows: LostRows): Promise<readonl
     found.push({ kind: 'password', isCredential: true });
   if (isWider) return found;
   const narrows = untouched && (await roleOnlyNarrows(at, { token: here.token }, { token: lost.token }));
-  return [...found, narrows ? { narrow: change(settings) } : {}];
+  return [...found, narrows ? { narrow: change(settings) } : RESTRICTS];
 }

@@ -4,6 +4,7 @@
  */
 
 import {
+  copyingBy,
   copyRows,
   grantingRows,
   ifPresent,
@@ -35,12 +36,12 @@ import {
 /** The rule for config/root and its access key. */
 export const rootPutBack: PutBack = rootKeyPutBack(SETTINGS, ifPresent);
 
-/** The rule for dynamic roles. It also needs the lost seed and search entry; see `planRole`. */
+/** The rule for dynamic roles. It also needs the lost seed and search entry; see `storeRole`. */
 export const rolePutBack: PutBack = {
   ...grantingRows('role', ROLES, 'roles/'),
   withMount: true,
   needs: [SEED, SEARCH],
-  plan: planRole,
+  plan: copyingBy(storeRole),
 };
 
 /**
@@ -60,23 +61,20 @@ export const staticRolePutBack: PutBack = {
 };
 
 /**
- * Plans the put-back of a role. The first role for IAM users also brings the lost seed, the secret from which user names are
+ * Stores a lost role. The first role for IAM users also brings the lost seed, the secret from which user names are
  * derived, and starts the search for users without leases.
  */
-async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const { view, related, env } = at;
-  const copy = await copyRows(at, rows);
-  return {
-    ...copy,
-    async apply() {
-      await copy.apply();
-      if (related.get(SEARCH) === undefined || (await view.get(SEARCH)) !== undefined) return;
-      for (const [key, lost] of related)
-        if (lost !== undefined && (key === SEED || key === SEARCH)) view.put(key, lost);
-      await ensureSeed(view, env.entropy);
-      await setPlan(view, SEARCH, AT_ONCE);
-    },
-  };
+async function storeRole(
+  { view, related, env }: PutBackContext,
+  _rows: LostRows,
+  copy: PutBackPlan['apply'],
+): Promise<void> {
+  await copy();
+  if (related.get(SEARCH) === undefined || (await view.get(SEARCH)) !== undefined) return;
+  for (const [key, lost] of related)
+    if (lost !== undefined && (key === SEED || key === SEARCH)) view.put(key, lost);
+  await ensureSeed(view, env.entropy);
+  await setPlan(view, SEARCH, AT_ONCE);
 }
 
 /**

@@ -6,7 +6,7 @@
 import type { Bytes } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import {
-  copyRows,
+  copyingBy,
   grantingRows,
   onlyRow,
   type PutBack,
@@ -30,15 +30,11 @@ import { refuseSharedUser } from './shared-users.ts';
 export const rolePutBack: PutBack = {
   ...grantingRows('role', ROLES, 'roles/'),
   withMount: true,
-  async plan(at, rows) {
-    const copy = await copyRows(at, rows);
+  plan: copyingBy(async ({ view }, rows, copy) => {
     const [key, lost] = onlyRow(rows);
-    const apply = async () => {
-      if (lost !== undefined) refuseDuplicateName(await getStaticRole(at.view, key.slice(ROLES.length)));
-      await copy.apply();
-    };
-    return { ...copy, apply };
-  },
+    if (lost !== undefined) refuseDuplicateName(await getStaticRole(view, key.slice(ROLES.length)));
+    await copy();
+  }),
 };
 
 export const connectionPutBack: PutBack = passwordPutBack({

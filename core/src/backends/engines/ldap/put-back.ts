@@ -1,6 +1,12 @@
 /** Put-back for the LDAP secrets engine: reapplies the writes to static roles and library sets that a failover lost. */
 
-import { copyRows, grantingRows, onlyRow, type PutBack } from '../../../model/logical/lost-writes.ts';
+import {
+  copyingBy,
+  grantingRows,
+  lostDocument,
+  nameBelow,
+  type PutBack,
+} from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { passwordPutBack } from '../../accounts/put-back.ts';
 import { type LibrarySet, SETS, storeSet } from './library/sets.ts';
@@ -28,9 +34,5 @@ export const staticRolePutBack: PutBack = passwordPutBack({
 export const librarySetPutBack: PutBack = {
   ...grantingRows('library-set', SETS, 'library/'),
   withMount: true,
-  async plan(at, rows) {
-    const [key, stored] = onlyRow(rows);
-    const apply = () => storeSet(at, key.slice(SETS.length), stored && parseJsonEntry<LibrarySet>(stored));
-    return { ...(await copyRows(at, rows)), apply };
-  },
+  plan: copyingBy((at, rows) => storeSet(at, nameBelow(SETS, rows), lostDocument<LibrarySet>(rows))),
 };

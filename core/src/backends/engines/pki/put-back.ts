@@ -6,7 +6,7 @@
 import { badRequest } from '../../../base/refusal.ts';
 import { readCertificate } from '../../../base/x509/certificate.ts';
 import {
-  copyRows,
+  copyingBy,
   type LostRows,
   namedRows,
   onlyRow,
@@ -17,8 +17,8 @@ import {
   settingRow,
   unlessDeleted,
   unlessWidened,
+  versionsOf,
 } from '../../../model/logical/lost-writes.ts';
-import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { ACCOUNT_PREFIX, type Account, accountWithKey, deleteAccount, putAccount } from './acme/records.ts';
 import { outdateListsEverywhere } from './crl-store.ts';
 import { withColons } from './encoding.ts';
@@ -41,23 +41,41 @@ export const revocationPutBack: PutBack = {
  * without the certificate then gets its issuer and expiry.
  */
 export function certificatePutBack(prefix: string): PutBack {
-  return { ...namedRows('certificate', prefix, 'cert/'), plan: planCertificate };
+  return {
+    ...namedRows('certificate', prefix, 'cert/'),
+    plan: copyingBy(async (at, rows, copy) => {
+      await copy();
+      for (const [key, der] of rows) {
+        const certificate = der && key.startsWith(CERTIFICATE_PREFIX) && readCertificate(der);
+        if (certificate) await settledRevocation(at, certificate);
+      }
+    }),
+  };
 }
 
 /** Copies config/crl, and marks all CRLs as out of date. */
 export const crlConfigPutBack: PutBack = {
   ...settingRow('config/crl', 'config/crl', unlessDeleted),
-  plan: planCrlConfig,
+  plan: copyingBy(async (at, _rows, copy) => {
+    await copy();
+    outdateListsEverywhere(at);
+  }),
 };
 
 /** Stores a lost ACME account, unless its key has since been registered as another account. */
 export const accountPutBack: PutBack = {
   ...namedRows('acme-account', ACCOUNT_PREFIX, 'acme/account/'),
   withMount: true,
-  plan: planAccount,
+  plan: copyingBy(async (at, rows) => {
+    const { lost, here } = await versionsOf<Account>(at, rows);
+    const conflicting = lost && (await accountWithKey(at.view, lost));
+    if (conflicting !== undefined && conflicting.id !== lost?.id)
+      throw badRequest(`its client has registered here again, as the account ${conflicting.id}`);
+    if (here !== undefined) deleteAccount(at.view, here);
+    if (lost !== undefined) putAccount(at.view, lost);
+  }),
   async restrictions(at, rows, plan) {
-    const [key, stored] = onlyRow(rows);
-    const [lost, here] = [stored && parseJsonEntry<Account>(stored), await getJson<Account>(at.view, key)];
+    const { lost, here } = await versionsOf<Account>(at, rows);
     if (lost === undefined || lost.status === 'valid' || here?.status !== 'valid')
       return unlessWidened(at, rows, plan);
     // An account never becomes valid again, so this undoes no decision.
@@ -75,47 +93,5 @@ async function planRevocation(at: PutBackContext, rows: LostRows): Promise<PutBa
     state: revived === undefined ? 'same' : 'ready',
     name: withColons(key.slice(REVOKED_PREFIX.length)),
     apply: async () => void (await revived?.revoke()),
-  };
-}
-
-async function planCertificate(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const copy = await copyRows(at, rows);
-  return {
-    ...copy,
-    async apply() {
-      await copy.apply();
-      for (const [key, der] of rows) {
-        const certificate = der && key.startsWith(CERTIFICATE_PREFIX) && readCertificate(der);
-        if (certificate) await settledRevocation(at, certificate);
-      }
-    },
-  };
-}
-
-async function planCrlConfig(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const copy = await copyRows(at, rows);
-  return {
-    ...copy,
-    async apply() {
-      await copy.apply();
-      outdateListsEverywhere(at);
-    },
-  };
-}
-
-async function planAccount(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const { view } = at;
-  const [key, stored] = onlyRow(rows);
-  return {
-    ...(await copyRows(at, rows)),
-    async apply() {
-      const lost = stored && parseJsonEntry<Account>(stored);
-      const conflicting = lost && (await accountWithKey(view, lost));
-      if (conflicting !== undefined && conflicting.id !== lost?.id)
-        throw badRequest(`its client has registered here again, as the account ${conflicting.id}`);
-      const here = await getJson<Account>(view, key);
-      if (here !== undefined) deleteAccount(view, here);
-      if (lost !== undefined) putAccount(view, lost);
-    },
   };
 }

@@ -2,17 +2,18 @@
 import type { Backend } from '../../../model/logical/backend.ts';
 import { type KeyTable, keyTable } from '../../../model/logical/key-table.ts';
 import {
+  copyingBy,
   copyRows,
   grantingRows,
+  lostDocument,
+  nameBelow,
   namedRows,
-  onlyRow,
   type PutBack,
   REVOKES,
 } from '../../../model/logical/lost-writes.ts';
 import { keyEvents } from '../../../model/logical/mount-events.ts';
 import { type Serving, served } from '../../../model/logical/serving.ts';
 import { CORE_PLUGIN_VERSION } from '../../../model/mounts/catalog.ts';
-import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import { codeRoute } from './code.ts';
 import { getKey, KEYS } from './key.ts';
 import { keyRoute, keysRoute } from './keys.ts';
@@ -28,11 +29,10 @@ const SERVING: Serving = { inSnapshots: /^keys/ };
 const keyPutBack: PutBack = {
   ...grantingRows('key', KEYS, 'keys/'),
   needs: [SPENT],
-  async plan(at, rows) {
-    const spent = SPENT + onlyRow(rows)[0].slice(KEYS.length);
-    const { apply } = await copyRows(at, new Map([...rows, [spent, at.related.get(spent)]]));
-    return { ...(await copyRows(at, rows)), apply };
-  },
+  plan: copyingBy(async (at, rows) => {
+    const spent = SPENT + nameBelow(KEYS, rows);
+    await (await copyRows(at, new Map([...rows, [spent, at.related.get(spent)]]))).apply();
+  }),
 };
 
 /**
@@ -41,12 +41,11 @@ const keyPutBack: PutBack = {
 const spentPutBack: PutBack = {
   ...namedRows('code', SPENT, 'code/'),
   async plan({ view, env }, rows) {
-    const [row, stored] = onlyRow(rows);
-    const name = row.slice(SPENT.length);
+    const name = nameBelow(SPENT, rows);
     const key = await getKey(view, name);
     const here = key ? await getSpent({ view, env }, name, key) : [];
     const oldestValid = key && Math.floor(env.clock.now() / 1000 / key.periodSeconds) - key.skew;
-    const valid = (stored ? parseJsonEntry<readonly number[]>(stored) : []).filter(
+    const valid = (lostDocument<readonly number[]>(rows) ?? []).filter(
       (period) => oldestValid !== undefined && period >= oldestValid && !here.includes(period),
     );
     return {

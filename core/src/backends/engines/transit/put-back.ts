@@ -6,7 +6,6 @@
  * clusters generated the same version number, the lost material is stored in this cluster's version as a "recovered key".
  */
 
-import { badRequest } from '../../../base/refusal.ts';
 import {
   copyRows,
   type LostRows,
@@ -15,6 +14,7 @@ import {
   type PutBackPlan,
   RESTRICTS,
   type Restriction,
+  refused,
 } from '../../../model/logical/lost-writes.ts';
 import { parseJsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
@@ -182,7 +182,7 @@ export async function planAddition(
   missing: ReadonlyMap<number, readonly RecoveredKey[]>,
 ): Promise<PutBackPlan> {
   const numbers = [...missing.keys()].filter((number) => number >= here.minAvailableVersion);
-  if (numbers.length === 0) return refused('write', TRIMMED_HERE);
+  if (numbers.length === 0) return refused({ action: 'write' }, TRIMMED_HERE);
   const latestVersion = Math.max(here.latestVersion, ...numbers);
   const stored = await getVersions(view, here.name, [here.latestVersion, ...numbers]);
   return {
@@ -255,7 +255,7 @@ function planSettings(view: Tx, here: Key, lost: Key): PutBackPlan {
 }
 
 function planDeletion({ view, untouched }: PutBackContext, here: Key): PutBackPlan {
-  if (!untouched) return refused('destroy', BOTH_CHANGED);
+  if (!untouched) return refused({ action: 'destroy' }, BOTH_CHANGED);
   return { action: 'destroy', state: 'conflict', danger: IN_USE, apply: () => deleteKey(view, here) };
 }
 
@@ -276,18 +276,6 @@ function recreate(view: Tx, { name, key, versions }: Lost): PutBackPlan | undefi
         minDecryptionVersion: Math.max(first, key.minDecryptionVersion),
         minEncryptionVersion: Math.max(first, key.minEncryptionVersion),
       });
-    },
-  };
-}
-
-/** Returns a conflict that cannot be applied. */
-function refused(action: PutBackPlan['action'], danger: string): PutBackPlan {
-  return {
-    action,
-    state: 'conflict',
-    danger,
-    apply() {
-      throw badRequest(danger);
     },
   };
 }

@@ -43,7 +43,7 @@ import { admitLaterWrites } from './provenance.ts';
 import { checkedPath, inSameMount } from './selection.ts';
 import { settingAt } from './settings.ts';
 
-type Found = { readonly id: string; readonly order: ItemRecovery; readonly later: WritesSinceSnapshot };
+type Found = { readonly id: string; readonly recovery: ItemRecovery; readonly later: WritesSinceSnapshot };
 
 async function prepare(call: SystemContext) {
   const { core, request, tx } = call;
@@ -75,7 +75,7 @@ async function prepare(call: SystemContext) {
   });
   if (isFolderName(recovery.from) || isFolderName(recovery.to))
     throw badRequest('a folder is recovered with sys/recovery/recover');
-  return { core, id: use.id, order: recovery, caller, request };
+  return { core, id: use.id, recovery, caller, request };
 }
 
 /**
@@ -89,7 +89,7 @@ async function itemPath(comparison: Comparison, mount: MountEntry, path: string)
   return below;
 }
 
-function handle(call: SystemContext, { id, order: recovery, later }: Found): Promise<Response> {
+function handle(call: SystemContext, { id, recovery, later }: Found): Promise<Response> {
   const { core, tx } = call;
   return core.backups.loaded.use(id, async (snapshot) => {
     const warnings = new Set<string>();
@@ -121,7 +121,7 @@ function handle(call: SystemContext, { id, order: recovery, later }: Found): Pro
 export const recoverPath: NonNullable<Route['recoverPath']> = withExternalCall({
   // The kernel passes a SystemContext to this handler.
   prepare: (context) => prepare(context as SystemContext),
-  call: ({ core, id, order: recovery, caller, request }, { signal }) =>
+  call: ({ core, id, recovery, caller, request }, { signal }) =>
     core.backups.loaded.use(id, async (snapshot): Promise<Found> => {
       const { past, now } = recovery.mounts;
       const run = { ...comparisonOf(core, snapshot, signal), caller, request, note: () => undefined };
@@ -132,7 +132,7 @@ export const recoverPath: NonNullable<Route['recoverPath']> = withExternalCall({
       await checkItemRights(run, new Permits(core, caller), recovery, planIn);
       const below = recovery.rule.folder + recovery.from;
       await admitLaterWrites({ ...run, history }, recovery.mounts, later, { below, planIn });
-      return { id, order: recovery, later };
+      return { id, recovery, later };
     }),
   handle: (context, found: Found) => handle(context as SystemContext, found),
 });

@@ -25,7 +25,7 @@ import { checkedPath } from './selection.ts';
 
 type Call = SystemContext<typeof sysRecoveryChanges>;
 
-type Paused = { readonly asker: JobOwner; readonly snapshotId: string; readonly differences: Differences };
+type Paused = { readonly jobOwner: JobOwner; readonly snapshotId: string; readonly differences: Differences };
 
 /** The comparisons that wait for their next page request, by cursor, oldest first. */
 const PAUSED: Slot<Map<string, Paused>> = { create: () => new Map() };
@@ -38,7 +38,7 @@ async function prepare(call: Call) {
   const { limit, prefix } = call.fields;
   if (limit < 1 || limit > LIMIT_MAX) throw badRequest(`limit must be between 1 and ${LIMIT_MAX}`);
   return {
-    asker: jobOwnerOf(call),
+    jobOwner: jobOwnerOf(call),
     fields: { ...call.fields, prefix: /^\/?$/.test(prefix) ? '' : checkedPath('prefix', prefix) },
   };
 }
@@ -53,7 +53,7 @@ async function* begin(comparison: Comparison, { namespace }: JobOwner, prefix: s
 function resume(jobOwner: JobOwner, { cursor, snapshot_id }: Call['fields']): Differences {
   const all = jobOwner.core.memory.of(PAUSED);
   const paused = all.get(cursor);
-  if (paused?.snapshotId !== snapshot_id || !isSameJobOwner(paused.asker, jobOwner))
+  if (paused?.snapshotId !== snapshot_id || !isSameJobOwner(paused.jobOwner, jobOwner))
     throw badRequest('the cursor is used or has expired: begin again without one');
   all.delete(cursor);
   return paused.differences;
@@ -85,7 +85,7 @@ async function page(
     traces.push(isDeletion(value) ? await value.trace?.() : undefined);
   }
   const [all, next] = [core.memory.of(PAUSED), uuid(entropy)];
-  all.set(next, { asker: jobOwner, snapshotId: fields.snapshot_id, differences });
+  all.set(next, { jobOwner, snapshotId: fields.snapshot_id, differences });
   for (const old of [...all.keys()].slice(0, -PAUSED_MAX)) all.delete(old);
   return { changes: await dated(comparison, changes, traces), next, filtered };
 }
@@ -111,7 +111,7 @@ async function dated(
 const read = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
   prepare: (context) => prepare(context as Call),
-  call: ({ asker: jobOwner, fields }) =>
+  call: ({ jobOwner, fields }) =>
     jobOwner.core.backups.loaded.use(fields.snapshot_id, (snapshot) => page(jobOwner, fields, snapshot)),
   handle: async (_context, data: RecoveryChanges) => ({ data }),
   isReadOnly: true,

@@ -5,6 +5,7 @@
 
 import type { RecoveryChange } from '@holdfast/api/recovery';
 import { type Bytes, sameValue } from '../../../base/bytes.ts';
+import { sameJson } from '../../../base/json.ts';
 import { familyOf, type KeyClass, type KeyFamily } from '../../../model/logical/key-table.ts';
 import type { Collection, PutBack } from '../../../model/logical/lost-writes.ts';
 import { RelatedRows } from '../../../model/logical/lost-writes.ts';
@@ -107,6 +108,17 @@ export function entryChanges(core: Core, tx: Tx, view: Tx, mount: MountEntry): E
       });
     });
   };
+}
+
+/** Whether two stored values are equal, ignoring the order of JSON fields. */
+export function sameEntry(a: Bytes | undefined, b: Bytes | undefined): boolean {
+  if (sameValue(a, b)) return true;
+  try {
+    return a !== undefined && b !== undefined && sameJson(parseJsonEntry(a), parseJsonEntry(b));
+  } catch {
+    // Key material need not be JSON.
+    return false;
+  }
 }
 
 function changeOf(before: unknown, after: unknown): EntryChange['change'] {

@@ -13,7 +13,12 @@ import { deniedByPolicy } from '../../../base/refusal.ts';
 import { getEntity } from '../../../model/identity/entity.ts';
 import { factorKey, mergedKey } from '../../../model/identity/keys.ts';
 import { familyOf, type KeyClass, type KeyFamily } from '../../../model/logical/key-table.ts';
-import { type MountRecoveryContext, type Remark, readByOthers } from '../../../model/logical/recovery.ts';
+import {
+  type MountRecoveryContext,
+  type Remark,
+  readByOthers,
+  recoveredValue,
+} from '../../../model/logical/recovery.ts';
 import { isDeleted } from '../../../model/logical/restore.ts';
 import { mountRequestPath } from '../../../model/mounts/mount.ts';
 import { findMount } from '../../../model/mounts/table.ts';
@@ -23,9 +28,8 @@ import { getJson, parseJsonEntry } from '../../../storage/barrier/json-entry.ts'
 import { PutBackRules } from '../replication/put-back/rules.ts';
 import { keyTableOf } from '../storage-keys.ts';
 import { keysBelow, ownerFor } from './comparison.ts';
-import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
+import { type EntryChange, entryChanges, familiesOf, sameEntry } from './entry-changes.ts';
 import { Permits } from './permits.ts';
-import { recoveredValue, sameEntry } from './recovered-value.ts';
 import type { RecoveryRun } from './task.ts';
 
 type Remarks = AsyncGenerator<Required<Remark>>;
@@ -142,7 +146,7 @@ async function* accessChanges(run: RecoveryRun, at: MountRecoveryContext): Remar
         yield { ...one, effect: 'kept', reason: STAYS_DELETED };
       continue;
     }
-    const recovered = await recoveredValue(at, family, key);
+    const recovered = await recoveredValue(family.recover, at, key, past);
     for (const one of sameEntry(recovered, last) ? [] : await changesOf(key, recovered, last)) {
       // A quota returns with its last limits.
       if (one.change === 'changed' && one.kind !== 'quota')
@@ -167,7 +171,8 @@ async function* undoneChanges(run: RecoveryRun, at: MountRecoveryContext): Remar
   for (const key of await run.history.undoneOf(at.past.mount)) {
     await run.pace();
     const [family, past] = [familyOf(table, key), await at.past.view.get(key)];
-    if (family === undefined || !sameEntry(past, await recoveredValue(at, family, key))) continue;
+    if (family === undefined || !sameEntry(past, await recoveredValue(family.recover, at, key, past)))
+      continue;
     for (const one of await changesOf(key, past, undefined))
       if (!RESTRICTING_KINDS.includes(one.kind)) yield { ...one, effect: 'regains', reason: UNDONE };
   }
@@ -225,7 +230,8 @@ async function* unverifiedEntries(run: RecoveryRun, at: MountRecoveryContext): A
     for await (const key of keysBelow(past.view, family.keys)) {
       await run.pace();
       if (familyOf(table, key) !== family) continue;
-      const changes = await changesOf(key, await recoveredValue(at, family, key), undefined);
+      const recovered = await recoveredValue(family.recover, at, key, await past.view.get(key));
+      const changes = await changesOf(key, recovered, undefined);
       yield* changes.filter(({ kind }) => !RESTRICTING_KINDS.includes(kind));
     }
   }

@@ -132,12 +132,7 @@ const STRANDED_UNKNOWN =
   'A failover or a restore may have stranded revocations that are unknown here. They are applied once the former primary has rejoined.';
 
 function noWrites(): WritesSinceSnapshot {
-  return {
-    isKnown: true,
-    writes: new Map(),
-    elsewhere: new Map(),
-    notes: [],
-  };
+  return { isKnown: true, writes: new Map(), elsewhere: new Map(), notes: [] };
 }
 
 const IN_MOUNT = /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s;
@@ -225,7 +220,7 @@ export class LaterWrites {
    */
   async of(mount: MountEntry | undefined, target: MountEntry): Promise<WritesSinceSnapshot> {
     if (mount === undefined) return noWrites();
-    const tracked = this.#tracked.get(trackingKeyOf(mount));
+    const tracked = this.#trackedOf(mount);
     assert(tracked !== undefined, 'the mounts of a recovery are followed from its start');
     const hasAllStranded =
       !tracked.keys?.families.some((family) => mayRevoke(mount, family)) || (await this.#readStranded());
@@ -244,7 +239,7 @@ export class LaterWrites {
 
   /** Returns the writes to `mount` that `readWal` has read, also those that a restore has undone. */
   writesTo(mount: MountEntry): WritesSinceSnapshot['writes'] | undefined {
-    const tracked = this.#tracked.get(trackingKeyOf(mount));
+    const tracked = this.#trackedOf(mount);
     return tracked && writesFor(tracked, mount, mount).writes;
   }
 
@@ -255,7 +250,7 @@ export class LaterWrites {
       (key) => this.#revocationConsumerFor(key),
       ({ cause }) => cause !== 'restore',
     );
-    return (mount) => this.#tracked.get(trackingKeyOf(mount))?.stranded;
+    return (mount) => this.#trackedOf(mount)?.stranded;
   }
 
   /** Describes a restriction that protected the snapshot's data and that a failover or restore has lost, if there is one. */
@@ -271,7 +266,7 @@ export class LaterWrites {
 
   /** Whether the mount, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
   hasMoved(mount: MountEntry): boolean {
-    const uuids = this.#tracked.get(trackingKeyOf(mount))?.homes.keys() ?? [];
+    const uuids = this.#trackedOf(mount)?.homes.keys() ?? [];
     return [...uuids].some((uuid) =>
       this.#locations.during(uuid, mount, 0).some((one) => !sameLocation(one, mount)),
     );
@@ -282,7 +277,7 @@ export class LaterWrites {
    * what `of` returned for `mount`.
    */
   *copiedWrites(mount: MountEntry, later: WritesSinceSnapshot): Generator<CopiedWrite> {
-    const tracked = this.#tracked.get(trackingKeyOf(mount));
+    const tracked = this.#trackedOf(mount);
     for (const key of later.writes.keys()) {
       const family = familyOf(tracked?.keys, key);
       if (!family?.needsLaterWrites || !ACCESS_CLASSES.includes(family.class)) continue;
@@ -339,26 +334,30 @@ export class LaterWrites {
     );
   }
 
+  #trackedOf(mount: MountEntry): TrackedMount | undefined {
+    return this.#tracked.get(trackingKeyOf(mount));
+  }
+
   #isHome(mount: MountEntry, { namespace }: MountLocation): boolean {
-    const homes = this.#tracked.get(trackingKeyOf(mount))?.homes.values() ?? [];
+    const homes = this.#trackedOf(mount)?.homes.values() ?? [];
     return [...homes].some((home) => sameNamespace(home, namespace));
   }
 
   /** A mount of the snapshot with its last path and settings, as far as `of` has read. */
   lastOf(mount: MountEntry): MountEntry {
-    return this.#tracked.get(trackingKeyOf(mount))?.last ?? mount;
+    return this.#trackedOf(mount)?.last ?? mount;
   }
 
   /** Returns the data keys that were written in the mount after the snapshot. See `TrackedMount.names`. */
   namesOf(mount: MountEntry): Iterable<string> {
-    return this.#tracked.get(trackingKeyOf(mount))?.names ?? [];
+    return this.#trackedOf(mount)?.names ?? [];
   }
 
   /** Returns the mount's access-related keys that had a later write which a restore has undone. */
   async undoneOf(mount: MountEntry): Promise<Iterable<string>> {
     this.#readingUndone ??= this.#readUndone();
     await this.#readingUndone;
-    return this.#tracked.get(trackingKeyOf(mount))?.undone ?? [];
+    return this.#trackedOf(mount)?.undone ?? [];
   }
 
   /** Reads all writes up to the present. Returns false if some are unknown. */
@@ -390,7 +389,7 @@ export class LaterWrites {
     const { core, snapshot, pace } = this.#comparison;
     for await (const key of undoneKeys(core, snapshot.index)) {
       await pace();
-      const { followed: tracked, below } = this.#locate(key);
+      const { tracked, below } = this.#locate(key);
       const family = familyOf(tracked?.keys, below);
       if (!tracked || !family || !ACCESS_CLASSES.includes(family.class) || tracked.undone.has(below))
         continue;
@@ -401,7 +400,7 @@ export class LaterWrites {
   }
 
   #revocationConsumerFor(key: string): WriteConsumer | undefined {
-    const { followed: tracked, below } = this.#locate(key);
+    const { tracked, below } = this.#locate(key);
     if (tracked === undefined || !mayRevoke(tracked.past, familyOf(tracked.keys, below))) return undefined;
     return (value, index) => {
       this.#checkSizeLimit();
@@ -425,7 +424,7 @@ export class LaterWrites {
       if (value !== undefined && key.startsWith(CHILDREN))
         await this.#recordNamespace(index, parseJsonEntry(await this.#plaintext(key, value)));
       if (value !== undefined && QUOTA.test(key)) this.quotas.set(key, await this.#plaintext(key, value));
-      const { followed: tracked, uuid, below } = this.#locate(key);
+      const { tracked, uuid, below } = this.#locate(key);
       if (tracked === undefined || (value === undefined && this.#purged.has(uuid))) continue;
       const { keys, writes, homes } = tracked;
       const family = familyOf(keys, below);
@@ -474,13 +473,13 @@ export class LaterWrites {
 
   /** Returns the tracked mount that owns a storage key, and the key relative to that mount. */
   #locate(key: string): {
-    readonly followed: TrackedMount | undefined;
+    readonly tracked: TrackedMount | undefined;
     readonly uuid: string;
     readonly below: string;
   } {
     const { owner, uuid, below } = locateKey(key);
-    const followed = this.#tracked.get(owner);
-    return { followed, uuid: uuid ?? followed?.homes.keys().next().value ?? '', below };
+    const tracked = this.#tracked.get(owner);
+    return { tracked, uuid: uuid ?? tracked?.homes.keys().next().value ?? '', below };
   }
 
   /**

@@ -194,12 +194,10 @@ export class Permits {
 
   /** False for a namespace that is locked or gone. */
   #isServed(namespace: Namespace | undefined): Promise<boolean> {
-    const known =
-      this.#served.get(namespaceId(namespace)) ??
+    return this.#served.getOrInsertComputed(namespaceId(namespace), () =>
       this.#core.store.read(
         async (tx) => (await liveChain(tx, namespace))?.every(({ lock }) => lock === undefined) === true,
-      );
-    this.#served.set(namespaceId(namespace), known);
-    return known;
+      ),
+    );
   }
 }

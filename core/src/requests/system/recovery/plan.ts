@@ -75,15 +75,15 @@ async function planFolder(
   permits: Permits,
   differences: Differences,
 ): Promise<TaskPlan> {
-  const { order: recoveryRequest, namespace } = input;
+  const { order, namespace } = input;
   const [tasks, leftOut]: [Task[], Report] = [[], new Report(namespace)];
   let hasHidden = false;
   for await (const difference of differences) {
     if (difference === undefined) continue;
     const { path, kind, change, permit } = difference;
     const isShown = await permits.maySee(permit);
-    const isExcluded = recoveryRequest.missing_only !== false && change !== 'deleted' && change !== 'created';
-    const isRevoked = difference.isLogin && change === 'deleted' && !recoveryRequest.revive_credentials;
+    const isExcluded = order.missing_only !== false && change !== 'deleted' && change !== 'created';
+    const isRevoked = difference.isLogin && change === 'deleted' && !order.revive_credentials;
     const reason = isExcluded ? EXISTS : isRevoked ? STAYS_DELETED : undefined;
     const stays = reason === undefined ? difference.stays : ({ effect: 'kept', reason } as const);
     if (stays === undefined) {
@@ -97,10 +97,10 @@ async function planFolder(
   const seesSome = tasks.length > 0 || leftOut.hasRemarks;
   if (!seesSome && !(await hasAnyAccess(input, permits))) throw deniedByPolicy();
   // Below a mount, the response would otherwise reveal which folders exist.
-  const isMount = /^(?:auth\/)?[^/]+\/?$/.test(recoveryRequest.path);
-  if (hasHidden && (seesSome || isMount || (await permits.maySee({ namespace, path: recoveryRequest.path }))))
+  const isMount = /^(?:auth\/)?[^/]+\/?$/.test(order.path);
+  if (hasHidden && (seesSome || isMount || (await permits.maySee({ namespace, path: order.path }))))
     leftOut.remark({
-      path: namespacePath(namespace) + recoveryRequest.path,
+      path: namespacePath(namespace) + order.path,
       kind: 'folder',
       effect: 'unrecoverable',
       reason: HIDDEN,
@@ -114,11 +114,8 @@ function add(tasks: Task[], task: Task): void {
 }
 
 /** Whether the caller has any access below the first segment of the path. */
-async function hasAnyAccess(
-  { order: recoveryRequest, caller, namespace }: PlanInput,
-  permits: Permits,
-): Promise<boolean> {
-  const [first = ''] = /^(?:auth\/)?[^/]*/.exec(recoveryRequest.path) ?? [];
+async function hasAnyAccess({ order, caller, namespace }: PlanInput, permits: Permits): Promise<boolean> {
+  const [first = ''] = /^(?:auth\/)?[^/]*/.exec(order.path) ?? [];
   return (
     caller.acl.reaches(`${first}/`) ||
     (await permits.maySee(mountPermit(namespace, splitTable(`${first}/`)))) ||

@@ -19,7 +19,7 @@ async function prepare(call: Call) {
   const path = checkedPath('path', call.fields.path);
   const to = checkedPath('to', call.fields.to || path);
   return {
-    asker: jobOwnerOf(call),
+    jobOwner: jobOwnerOf(call),
     order: { snapshot_id, path, to, dry_run, missing_only, revive_credentials },
     planId: plan_id,
     origin: { request: call.request, mount: call.mount },
@@ -29,8 +29,8 @@ async function prepare(call: Call) {
 const update = withExternalCall({
   // The kernel passes a SystemContext to every sys route.
   prepare: (context) => prepare(context as Call),
-  async call({ asker: jobOwner, order: recoveryRequest, planId, origin }, { env, signal }) {
-    const job = startJob(jobOwner, recoveryRequest, planId, origin);
+  async call({ jobOwner, order, planId, origin }, { env, signal }) {
+    const job = startJob(jobOwner, order, planId, origin);
     await Promise.race([job.ended, env.timers.sleep(WAIT_MS, signal)]);
     if (job.failure !== undefined) throw job.failure;
     return { data: job.status() };

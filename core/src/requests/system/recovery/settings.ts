@@ -15,6 +15,7 @@ import {
   type Recoverable,
   type RecoveryContext,
   type RecoveryPlan,
+  recoveredValue,
   requireSameName,
 } from '../../../model/logical/recovery.ts';
 import { type MountEntry, mountRequestPath } from '../../../model/mounts/mount.ts';
@@ -22,9 +23,8 @@ import { jsonEntry } from '../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../kernel/core.ts';
 import type { Pair } from '../../kernel/snapshots/counterparts.ts';
 import { type Comparison, keysBelow, viewFor } from './comparison.ts';
-import { type EntryChange, entryChanges, familiesOf } from './entry-changes.ts';
+import { type EntryChange, entryChanges, familiesOf, sameEntry } from './entry-changes.ts';
 import { type ItemRecovery, itemAt } from './item.ts';
-import { recoveredValue, sameEntry } from './recovered-value.ts';
 
 const SETTINGS: readonly KeyClass[] = ['setting', 'grant'];
 
@@ -63,8 +63,8 @@ export function settingRecovery(
  * Whether deleting the family's entry only resets a setting to its defaults. False for a setting that holds a credential, which
  * is never deleted.
  */
-export function hasDefaults({ keys, class: of, needsLaterWrites: isFollowed }: KeyFamily): boolean {
-  return of === 'setting' && !keys.endsWith('/') && !isFollowed;
+export function hasDefaults({ keys, class: of, needsLaterWrites }: KeyFamily): boolean {
+  return of === 'setting' && !keys.endsWith('/') && !needsLaterWrites;
 }
 
 /** Returns the recovery of the setting that the snapshot has at a path below the mount, if any. */
@@ -109,7 +109,7 @@ async function planEntry(
     const reset = hasDefaults(family) ? await rule.plan(putBackContextFor(at, none), none) : undefined;
     return reset && { here, isSame: here === undefined, apply: reset.apply };
   }
-  const value = (await recoveredValue(await withLiveValue(at, key), family, key)) ?? here;
+  const value = (await recoveredValue(family.recover, await withLiveValue(at, key), key, past)) ?? here;
   if (value === undefined) return undefined;
   const rows = new Map<string, Bytes | undefined>([[key, value]]);
   // A password or an access key that is stored next to the settings always keeps its latest value.

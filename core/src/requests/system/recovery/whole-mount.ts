@@ -151,9 +151,7 @@ function builtinsIfRecovered({ namespace }: MountEntry, home: Namespace | undefi
 }
 
 function hasKeysNeedingLaterWrites({ backends }: Core, mount: MountEntry): boolean {
-  return (
-    keyTableOf(backends, mount)?.families.some(({ needsLaterWrites: isFollowed }) => isFollowed) === true
-  );
+  return keyTableOf(backends, mount)?.families.some(({ needsLaterWrites }) => needsLaterWrites) === true;
 }
 
 async function prepare(run: RecoveryRun, past: MountEntry, target: MountEntry): Promise<Prepared> {

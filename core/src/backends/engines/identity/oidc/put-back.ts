@@ -6,19 +6,21 @@
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
+  copyingBy,
   copyRows,
   DESTROYS_KEY,
   grantingRows,
   type LostRows,
   type LostRule,
+  lostDocument,
+  nameBelow,
   namedRows,
-  onlyRow,
   type PutBackContext,
   type PutBackPlan,
   RESTRICTS,
   type Restriction,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
-import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../../storage/barrier/store.ts';
 import {
   deleteNamedKey,
@@ -31,11 +33,11 @@ import {
   putNamedKey,
   usersOfKey,
 } from './named-key.ts';
-import { getRole, type OidcRole, ROLES } from './role-entry.ts';
+import { type OidcRole, ROLES } from './role-entry.ts';
 
 /** The put-back rules for roles and for named keys. */
 export const oidcPutBack: readonly LostRule[] = [
-  { ...grantingRows('role', ROLES, 'oidc/role/'), plan: planRole },
+  { ...grantingRows('role', ROLES, 'oidc/role/'), plan: copyingBy(storeRole) },
   { ...namedRows('key', KEYS, 'oidc/key/'), plan: planKey, restrictions: keyRestrictions },
 ];
 
@@ -48,26 +50,17 @@ export async function mustHavePairs(tx: ReadTx, key: string): Promise<void> {
     throw badRequest(`this cluster lacks its key: put back identity/oidc/key/${key} first`);
 }
 
-async function planRole(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const copy = await copyRows(at, rows);
-  const [row, stored] = onlyRow(rows);
-  const name = row.slice(ROLES.length);
-  return {
-    ...copy,
-    async apply() {
-      const lost = stored && parseJsonEntry<OidcRole>(stored);
-      if (lost !== undefined) await mustHavePairs(at.tx, lost.key);
-      moveKeyUser(at.tx, 'role', name, (await getRole(at.tx, name))?.key, lost?.key);
-      await copy.apply();
-    },
-  };
+async function storeRole(at: PutBackContext, rows: LostRows, copy: PutBackPlan['apply']): Promise<void> {
+  const { lost, here } = await versionsOf<OidcRole>(at, rows);
+  if (lost !== undefined) await mustHavePairs(at.tx, lost.key);
+  moveKeyUser(at.tx, 'role', nameBelow(ROLES, rows), here?.key, lost?.key);
+  await copy();
 }
 
 /** Returns a named key as the lost write left it, and as this cluster has it. */
 async function keysOf({ tx }: PutBackContext, rows: LostRows) {
-  const [row, stored] = onlyRow(rows);
-  const name = row.slice(KEYS.length);
-  return { name, lost: stored && parseJsonEntry<NamedKey>(stored), here: await getNamedKey(tx, name) };
+  const name = nameBelow(KEYS, rows);
+  return { name, lost: lostDocument<NamedKey>(rows), here: await getNamedKey(tx, name) };
 }
 
 async function planKey(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {

@@ -144,9 +144,7 @@ export async function lostWrites(
   const pace = paceOf(core.env);
   const drafts = new Map<string, Draft>();
   const related = new Map<MountEntry['uuid'], RelatedRows>();
-  const relatedOf = (uuid: string) => {
-    return related.getOrInsertComputed(uuid, () => new RelatedRows());
-  };
+  const relatedOf = (uuid: string) => related.getOrInsertComputed(uuid, () => new RelatedRows());
   for (const change of changes) {
     const { owner, key, value } = change;
     const ruling = rulingOf(change);

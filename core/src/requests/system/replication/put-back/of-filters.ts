@@ -9,9 +9,11 @@ import { EMPTY, fromHex, text } from '../../../../base/bytes.ts';
 import { paceOf } from '../../../../base/pace.ts';
 import {
   type LostRows,
+  lostDocument,
   onlyRow,
   type PutBack,
   type PutBackContext,
+  RESTRICTS,
 } from '../../../../model/logical/lost-writes.ts';
 import {
   mergeFilters,
@@ -28,7 +30,6 @@ import {
   reviseFilter,
 } from '../../../../model/mounts/paths-filter.ts';
 import { isKnownFilter, noteLostFilter } from '../../../../replication/performance/filters/lost-filters.ts';
-import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 
 const WIDENS = 'it lets mounts pass that are withheld from this secondary';
 
@@ -63,14 +64,14 @@ export const PATHS_FILTERS: PutBack = {
       await reviseFilter(at.tx, isWithheld ? { ...here, undecided: undefined } : merged);
     };
     // If neither holds, an operator who knew of the lost revision has changed the filter since.
-    return [isWithheld || !isKnown ? { narrow } : {}];
+    return [isWithheld || !isKnown ? { narrow } : RESTRICTS];
   },
 };
 
 /** Returns the filter in a lost write, or undefined for a deletion. */
 export function lostFilterIn(rows: LostRows): PathsFilter | undefined {
-  const [, stored] = onlyRow(rows);
-  return stored && withNewMounts(parseJsonEntry<PathsFilter>(stored));
+  const lost = lostDocument<PathsFilter>(rows);
+  return lost && withNewMounts(lost);
 }
 
 async function compared({ tx, env }: PutBackContext, rows: LostRows) {

@@ -8,7 +8,6 @@
 import type { Bytes } from '../../../../base/bytes.ts';
 import { sameJson } from '../../../../base/json.ts';
 import { mapPaced, type Pace, paceOf } from '../../../../base/pace.ts';
-import { badRequest } from '../../../../base/refusal.ts';
 import {
   deleteEntity,
   type Entity,
@@ -53,7 +52,9 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
+  lostDocument,
   NARROWS,
+  nameBelow,
   namedRows,
   onlyRow,
   type PutBack,
@@ -61,6 +62,7 @@ import {
   type PutBackPlan,
   RESTRICTS,
   type Restriction,
+  refused,
 } from '../../../../model/logical/lost-writes.ts';
 import { type HeldPolicies, mayRestrict, roleOnlyNarrows } from '../../../../model/policy/widening.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
@@ -100,12 +102,12 @@ export const MEMBER_RULES: readonly LostRule[] = [
   GROUP_PUT_BACK,
   {
     ...namedRows('member', GROUP_MEMBERS, 'group-member/'),
-    locate: async (_at, rows) => `group/id/${onlyRow(rows)[0].slice(GROUP_MEMBERS.length).split('/')[0]}`,
+    locate: async (_at, rows) => `group/id/${nameBelow(GROUP_MEMBERS, rows).split('/')[0]}`,
     plan: planExternalMember,
     otherwise:
       'The auth method decides who is in an external group: the next login or renewal joins it again.',
     restrictions: async (at, rows) => [
-      (await onlyGrant(at, onlyRow(rows)[0].slice(GROUP_MEMBERS.length).split('/', 1))) ? NARROWS : {},
+      (await onlyGrant(at, nameBelow(GROUP_MEMBERS, rows).split('/', 1))) ? NARROWS : RESTRICTS,
     ],
   },
   {
@@ -115,7 +117,10 @@ export const MEMBER_RULES: readonly LostRule[] = [
         ? `entity/id/${key.slice(LOCAL_ENTITIES.length)}/local-aliases`
         : undefined,
     plan: planLocalAliases,
-    restrictions: localAliasRestrictions,
+    async restrictions(at, rows) {
+      const { lost, here } = await localAliasesOf(at, rows);
+      return keepsAliases(here, lost) ? [] : [RESTRICTS];
+    },
   },
 ];
 
@@ -146,9 +151,8 @@ export function nameOfEntity({ id, name, aliases: [alias] }: Entity): string {
 }
 
 async function planEntity({ tx, env, untouched }: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const [[key, stored] = ['']] = rows;
-  const lost = parsed<Entity>(stored);
-  const here = await sharedEntity(tx, key.slice(ENTITIES.length));
+  const lost = lostDocument<Entity>(rows);
+  const here = await sharedEntity(tx, nameBelow(ENTITIES, rows));
   const pace = paceOf(env);
   const same = contentOf(here) === contentOf(lost);
   const state = same ? 'same' : untouched ? 'ready' : 'conflict';
@@ -177,11 +181,7 @@ async function planEntity({ tx, env, untouched }: PutBackContext, rows: LostRows
 }
 
 async function planLocalAliases(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const { tx } = at;
-  const [key, stored] = onlyRow(rows);
-  const id = key.slice(LOCAL_ENTITIES.length);
-  const lost = parsed<LocalRow>(stored)?.aliases ?? [];
-  const here = (await localRow(tx, id))?.aliases ?? [];
+  const { id, lost, here } = await localAliasesOf(at, rows);
   const plan = await copyRows(at, rows);
   return {
     ...plan,
@@ -189,17 +189,17 @@ async function planLocalAliases(at: PutBackContext, rows: LostRows): Promise<Put
     name: (lost[0] ?? here[0])?.name,
     deletedAt: lost.map((alias) => `entity-alias/id/${alias.id}`),
     // The aliases take effect once their entity exists here. It may be put back after them.
-    apply: () => saveLocalAliases(tx, { id, aliases: lost }),
+    apply: () => saveLocalAliases(at.tx, { id, aliases: lost }),
   };
 }
 
-async function localAliasRestrictions(
-  { tx }: PutBackContext,
-  rows: LostRows,
-): Promise<readonly Restriction[]> {
-  const [key, stored] = onlyRow(rows);
-  const here = (await localRow(tx, key.slice(LOCAL_ENTITIES.length)))?.aliases ?? [];
-  return keepsAliases(here, parsed<LocalRow>(stored)?.aliases ?? []) ? [] : [RESTRICTS];
+async function localAliasesOf({ tx }: PutBackContext, rows: LostRows) {
+  const id = nameBelow(LOCAL_ENTITIES, rows);
+  return {
+    id,
+    lost: lostDocument<LocalRow>(rows)?.aliases ?? [],
+    here: (await localRow(tx, id))?.aliases ?? [],
+  };
 }
 
 /**
@@ -215,9 +215,8 @@ function keepsAliases(before: Entity['aliases'], after: Entity['aliases']): bool
 /** Deleting or disabling an entity invalidates all its tokens. A merge also deletes an entity, but its tokens stay valid. */
 async function entityRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
   const { tx, untouched, related, firstVersions } = at;
-  const [key, stored] = onlyRow(rows);
-  const lost = parsed<Entity>(stored);
-  const here = await sharedEntity(tx, key.slice(ENTITIES.length));
+  const lost = lostDocument<Entity>(rows);
+  const here = await sharedEntity(tx, nameBelow(ENTITIES, rows));
   if (here === undefined || here.disabled) return [];
   if (lost === undefined) {
     if (related.get(mergedKey(here.id)) !== undefined) return [];
@@ -230,7 +229,7 @@ async function entityRestrictions(at: PutBackContext, rows: LostRows): Promise<r
   if (lost.disabled) {
     const disable = () => saveEntity(tx, { ...here, disabled: true }, here);
     // If it was disabled before the failover, this cluster has enabled it since.
-    const isLost = untouched || parsed<Entity>(firstVersions.get(key))?.disabled === false;
+    const isLost = untouched || parsed<Entity>(firstVersions.get(onlyRow(rows)[0]))?.disabled === false;
     const isAll = sameJson({ ...lost, lastUpdateTime: 0 }, { ...here, disabled: true, lastUpdateTime: 0 });
     return [{ isCredential: true, narrow: !isLost ? undefined : untouched && isAll ? 'whole' : disable }];
   }
@@ -243,14 +242,15 @@ async function entityRestrictions(at: PutBackContext, rows: LostRows): Promise<r
   const isOnlyNarrower =
     lost.aliases.length === here.aliases.length &&
     (await roleOnlyNarrows(at, { policies: here.policies }, { policies: lost.policies }));
-  return [isOnlyNarrower ? NARROWS : {}];
+  return [isOnlyNarrower ? NARROWS : RESTRICTS];
 }
 
 async function groupRestrictions(at: PutBackContext, rows: LostRows): Promise<readonly Restriction[]> {
   const { tx, env } = at;
   const pace = paceOf(env);
   const { here, written: lost } = await groupsOfWrite(tx, rows, pace);
-  const restriction = async () => (here !== undefined && (await onlyGrant(at, [here.id])) ? NARROWS : {});
+  const restriction = async () =>
+    here !== undefined && (await onlyGrant(at, [here.id])) ? NARROWS : RESTRICTS;
   if (lost === undefined) return [await restriction()];
   const membersOf = (group?: Group) => [
     ...(group?.memberEntityIds ?? []),
@@ -272,7 +272,7 @@ async function groupRestrictions(at: PutBackContext, rows: LostRows): Promise<re
     sameJson(factsOf(here), factsOf(lost)) &&
     lost.policies.every((name) => here.policies.includes(name)) &&
     (await idsWithout(after, before, pace)).length === 0;
-  return [grantsNothing ? await restriction() : {}];
+  return [grantsNothing ? await restriction() : RESTRICTS];
 }
 
 /** Whether these groups and policies only grant, so that nobody gains by losing them. */
@@ -451,17 +451,6 @@ function createdSince<T extends Entity | Group>(owner: T | undefined, lost: T): 
 function refusedAsReplaced(plan: PutBackPlan, replacement: string): PutBackPlan {
   const danger = `this cluster has made ${replacement} in its place: change that one by hand, or delete it first`;
   return refused(plan, danger);
-}
-
-function refused(plan: PutBackPlan, danger: string): PutBackPlan {
-  return {
-    ...plan,
-    state: 'conflict',
-    danger,
-    apply() {
-      throw badRequest(danger);
-    },
-  };
 }
 
 /** Serializes an entity for comparison, without the list of entities that were merged into it. */

@@ -16,27 +16,24 @@ import {
 import { METHODS, type MfaMethod, usableMethod } from '../../../../model/identity/mfa/methods.ts';
 import { type MfaSecret, SECRETS } from '../../../../model/identity/mfa/secrets.ts';
 import {
+  copyingBy,
   copyRows,
-  type LostRows,
   type LostRule,
+  lostDocument,
   NARROWS,
   namedRows,
   onlyRow,
   type PutBack,
-  type PutBackContext,
   RESTRICTS,
   REVOKES,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
-import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
-
-export function mfaRules(): readonly LostRule[] {
-  return [METHOD, enforcements(), SECRET, USE];
-}
+import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 
 const METHOD: PutBack = {
   ...namedRows('mfa-method', METHODS, 'mfa/method/totp/'),
   async plan(at, rows) {
-    const { key, lost, here } = await lostAndCurrent<MfaMethod>(at, rows);
+    const { key, lost, here } = await versionsOf<MfaMethod>(at, rows);
     return {
       ...(await copyRows(at, rows)),
       name: (lost ?? here)?.name || undefined,
@@ -44,7 +41,7 @@ const METHOD: PutBack = {
     };
   },
   async restrictions(at, rows) {
-    const { lost, here } = await lostAndCurrent<MfaMethod>(at, rows);
+    const { lost, here } = await versionsOf<MfaMethod>(at, rows);
     if (lost === undefined || here === undefined) return [];
     return lost.attemptsMax < here.attemptsMax || (here.selfEnrollment && !lost.selfEnrollment)
       ? [RESTRICTS]
@@ -56,35 +53,26 @@ const METHOD: PutBack = {
  * The rule for login enforcements. It also puts back the lost methods that an enforcement uses, without which nobody could
  * satisfy it.
  */
-function enforcements(): PutBack {
-  return {
-    ...namedRows('mfa-enforcement', ENFORCEMENTS, 'mfa/login-enforcement/'),
-    needs: [METHODS],
-    async plan(at, rows) {
-      const { tx, related } = at;
-      const copy = await copyRows(at, rows);
-      const { lost } = await lostAndCurrent<Enforcement>(at, rows);
-      return {
-        ...copy,
-        async apply() {
-          if (lost === undefined) return copy.apply();
-          for (const id of lost.methodIds) {
-            if ((await usableMethod(tx, id)) !== undefined) continue;
-            const method = related.get(METHODS + id);
-            if (method === undefined) throw badRequest(`this cluster has deleted its MFA method ${id}`);
-            await saveMethod(tx, parseJsonEntry<MfaMethod>(method));
-          }
-          await putEnforcement(tx, lost);
-        },
-      };
-    },
-    async restrictions(at, rows) {
-      const { lost, here } = await lostAndCurrent<Enforcement>(at, rows);
-      if (lost === undefined || (here !== undefined && !isStricter(lost, here))) return [];
-      return [here === undefined || !isStricter(here, lost) ? NARROWS : {}];
-    },
-  };
-}
+const ENFORCEMENT: PutBack = {
+  ...namedRows('mfa-enforcement', ENFORCEMENTS, 'mfa/login-enforcement/'),
+  needs: [METHODS],
+  plan: copyingBy(async ({ tx, related }, rows, copy) => {
+    const lost = lostDocument<Enforcement>(rows);
+    if (lost === undefined) return copy();
+    for (const id of lost.methodIds) {
+      if ((await usableMethod(tx, id)) !== undefined) continue;
+      const method = related.get(METHODS + id);
+      if (method === undefined) throw badRequest(`this cluster has deleted its MFA method ${id}`);
+      await saveMethod(tx, parseJsonEntry<MfaMethod>(method));
+    }
+    await putEnforcement(tx, lost);
+  }),
+  async restrictions(at, rows) {
+    const { lost, here } = await versionsOf<Enforcement>(at, rows);
+    if (lost === undefined || (here !== undefined && !isStricter(lost, here))) return [];
+    return [here === undefined || !isStricter(here, lost) ? NARROWS : RESTRICTS];
+  },
+};
 
 function isStricter(lost: Enforcement, here: Enforcement): boolean {
   const targetsOf = (one: Enforcement) => [...one.accessors, ...one.types, ...one.groupIds, ...one.entityIds];
@@ -104,7 +92,7 @@ const SECRET: PutBack = {
     return { ...(await copyRows(at, rows)), name: (await entityOfToken(at.tx, entityId))?.name };
   },
   async restrictions(at, rows) {
-    const { key, lost, here } = await lostAndCurrent<MfaSecret>(at, rows);
+    const { key, lost, here } = await versionsOf<MfaSecret>(at, rows);
     const [entityId, methodId] = ownerOf(key);
     // A merge only moves the secret.
     if (here !== undefined && at.related.get(mergedKey(entityId)) !== undefined) return [];
@@ -120,7 +108,7 @@ const SECRET: PutBack = {
 const USE: PutBack = {
   ...namedRows('mfa-passcode', USES, 'mfa/passcode/'),
   async plan(at, rows) {
-    const { key, lost = UNUSED, here = UNUSED } = await lostAndCurrent<Use>(at, rows);
+    const { key, lost = UNUSED, here = UNUSED } = await versionsOf<Use>(at, rows);
     const isValid = lost.spentUntil > at.env.clock.now();
     const unspent = isValid ? lost.spent.filter((period) => !here.spent.includes(period)) : [];
     const spentUntil = Math.max(lost.spentUntil, here.spentUntil);
@@ -134,10 +122,7 @@ const USE: PutBack = {
   restrictions: async () => [REVOKES],
 };
 
-async function lostAndCurrent<T>({ tx }: PutBackContext, rows: LostRows) {
-  const [key, stored] = onlyRow(rows);
-  return { key, lost: stored && parseJsonEntry<T>(stored), here: await getJson<T>(tx, key) };
-}
+export const MFA_RULES: readonly LostRule[] = [METHOD, ENFORCEMENT, SECRET, USE];
 
 function ownerOf(key: string): readonly [entityId: string, methodId: string] {
   const [entityId = '', methodId = ''] = key.slice(SECRETS.length).split('/');

@@ -10,13 +10,13 @@ import { badRequest } from '../../../../base/refusal.ts';
 import {
   copyRows,
   type LostRows,
-  type LostRule,
   namedRows,
-  onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
   RESTRICTS,
+  refused,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
 import { lockAtDeletion } from '../../../../model/mounts/recently-deleted.ts';
 import {
@@ -26,7 +26,7 @@ import {
   namespaceById,
   storeNamespace,
 } from '../../../../model/namespaces/registry.ts';
-import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
+import { parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import { inNamespace } from '../../../../storage/barrier/namespace-view.ts';
 import type { Tx } from '../../../../storage/barrier/store.ts';
 import type { Core } from '../../../kernel/core.ts';
@@ -49,22 +49,18 @@ export function pathOfNamespace(namespace: Namespace): string {
   return `${namespace.path.slice(0, -name.length - 1)}sys/namespaces/${name}`;
 }
 
-async function entriesOf({ tx, firstVersions }: PutBackContext, rows: LostRows) {
-  const [key, stored] = onlyRow(rows);
-  const [lost, here] = [
-    stored && parseJsonEntry<NamespaceEntry>(stored),
-    await getJson<NamespaceEntry>(tx, key),
-  ];
+async function entriesOf(at: PutBackContext, rows: LostRows) {
+  const { key, lost, here } = await versionsOf<NamespaceEntry>(at, rows);
   if (lost !== undefined && !lost.isDeleting) return { lost, here, named: lost };
   // A deletion begins with a write of the entry. It does not concern a later namespace of that name.
-  const first = firstVersions.get(key);
+  const first = at.firstVersions.get(key);
   const deleted = first ? parseJsonEntry<NamespaceEntry>(first) : lost;
   const isOther = deleted !== undefined && deleted.id !== here?.id && lost?.id !== here?.id;
   return { lost: undefined, here: isOther ? undefined : here, named: lost ?? here };
 }
 
-export function namespaceRules(core: Core): readonly LostRule[] {
-  const namespaces: PutBack = {
+export function namespaceRule(core: Core): PutBack {
+  return {
     ...namedRows('namespace', CHILDREN, 'namespaces/'),
     async locate(at, rows) {
       const { named } = await entriesOf(at, rows);
@@ -84,8 +80,10 @@ export function namespaceRules(core: Core): readonly LostRule[] {
         const apply = () => storeNamespace(at.tx, { ...lost, lock: here.lock });
         return { ...copy, danger: STAYS_LOCKED, apply };
       }
-      const danger = here.isDeleting ? 'this cluster is still deleting that namespace; try again' : OTHER;
-      return { ...copy, state: 'conflict', danger, apply: () => Promise.reject(badRequest(danger)) };
+      return refused(
+        copy,
+        here.isDeleting ? 'this cluster is still deleting that namespace; try again' : OTHER,
+      );
     },
     async restrictions(at, rows) {
       const { lost, here } = await entriesOf(at, rows);
@@ -95,7 +93,6 @@ export function namespaceRules(core: Core): readonly LostRule[] {
       return [{ kind: 'namespace-lock', narrow: at.untouched ? lock : undefined }];
     },
   };
-  return [namespaces];
 }
 
 async function recreate(tx: Tx, core: Core, entry: NamespaceEntry): Promise<void> {

@@ -4,11 +4,12 @@
  */
 import {
   alwaysRestricts,
-  copyRows,
+  copyingBy,
   ifPresent,
+  lostDocument,
   namedRows,
-  onlyRow,
   type PutBack,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
 import {
   CATALOG_PREFIX,
@@ -19,44 +20,30 @@ import {
   PINS_PREFIX,
   type PluginId,
 } from '../../../../model/mounts/external-plugins.ts';
-import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 export function pluginRules({ replication }: Core): readonly PutBack[] {
-  const entries: PutBack = {
-    ...namedRows('plugin', CATALOG_PREFIX, 'plugins/catalog/'),
-    async plan(at, rows) {
-      const copy = await copyRows(at, rows);
-      const [key, lost] = onlyRow(rows);
-      const here = await getJson<CatalogEntry>(at.tx, key);
-      return {
-        ...copy,
-        async apply() {
-          if (lost === undefined) return here && deleteCatalogEntry(at.tx, here);
-          await checkCatalogCapacity(at.tx, parseJsonEntry<PluginId>(lost));
-          await replication.versionGate.use(at.tx, 'plugins');
-          await copy.apply();
-        },
-      };
+  return [
+    {
+      ...namedRows('plugin', CATALOG_PREFIX, 'plugins/catalog/'),
+      plan: copyingBy(async (at, rows, copy) => {
+        const { lost, here } = await versionsOf<CatalogEntry>(at, rows);
+        if (lost === undefined) return here && deleteCatalogEntry(at.tx, here);
+        await checkCatalogCapacity(at.tx, lost);
+        await replication.versionGate.use(at.tx, 'plugins');
+        await copy();
+      }),
+      // The lost change may have withdrawn a binary that is no longer trusted.
+      restrictions: ifPresent,
     },
-    // The lost change may have withdrawn a binary that is no longer trusted.
-    restrictions: ifPresent,
-  };
-  return [entries, PINS];
+    {
+      ...namedRows('plugin-pin', PINS_PREFIX, 'plugins/pins/'),
+      plan: copyingBy(async ({ tx }, rows, copy) => {
+        const lost = lostDocument<PluginId>(rows);
+        if (lost !== undefined) await entryToPin(tx, lost);
+        await copy();
+      }),
+      restrictions: alwaysRestricts,
+    },
+  ];
 }
-
-const PINS: PutBack = {
-  ...namedRows('plugin-pin', PINS_PREFIX, 'plugins/pins/'),
-  async plan(at, rows) {
-    const copy = await copyRows(at, rows);
-    const [, lost] = onlyRow(rows);
-    return {
-      ...copy,
-      async apply() {
-        if (lost !== undefined) await entryToPin(at.tx, parseJsonEntry<PluginId>(lost));
-        await copy.apply();
-      },
-    };
-  },
-  restrictions: alwaysRestricts,
-};

@@ -9,7 +9,8 @@ import {
   type LostRule,
   NARROWS,
   namedRows,
-  onlyRow,
+  RESTRICTS,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
 import { PASSWORD_POLICIES } from '../../../../model/policy/password-policy.ts';
 import {
@@ -22,7 +23,6 @@ import {
   versionOf,
 } from '../../../../model/policy/policies.ts';
 import { mayForbid, policyOnlyNarrows, policyOnlyWidens } from '../../../../model/policy/widening.ts';
-import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 export function policyRules(core: Core): readonly LostRule[] {
@@ -34,9 +34,7 @@ function aclPolicies(core: Core): LostRule {
     ...namedRows('policy', POLICY_PREFIX, 'policies/acl/'),
     async plan(at, rows) {
       const copy = await copyRows(at, rows);
-      const [key, stored] = onlyRow(rows);
-      const lost = stored && parseJsonEntry<PolicyEntry>(stored);
-      const here = await getJson<PolicyEntry>(at.view, key);
+      const { key, lost, here } = await versionsOf<PolicyEntry>(at, rows);
       // Built-in policies, and those that older versions wrote, have neither a version nor settings.
       if (lost === undefined || (lost.version ?? here?.version) === undefined) return copy;
       // Raise the version, so that a number that a client has read here is never reused for different rules.
@@ -53,10 +51,9 @@ function aclPolicies(core: Core): LostRule {
         },
       };
     },
-    async restrictions({ view, env, mayHolderGain }, rows) {
-      const [key, stored] = onlyRow(rows);
-      const lost = stored && parseJsonEntry<PolicyEntry>(stored);
-      const here = await getJson<PolicyEntry>(view, key);
+    async restrictions(at, rows) {
+      const { env, mayHolderGain } = at;
+      const { key, lost, here } = await versionsOf<PolicyEntry>(at, rows);
       const pace = paceOf(env);
       const after = lost?.policy ?? '';
       const restriction = async (before: string, isComparable: boolean) =>
@@ -64,7 +61,7 @@ function aclPolicies(core: Core): LostRule {
         (await policyOnlyNarrows(before, after, pace)) &&
         (await mayHolderGain?.(key.slice(POLICY_PREFIX.length), after)) === false
           ? NARROWS
-          : {};
+          : RESTRICTS;
       // Even a new policy can restrict, because tokens may carry its name before it exists.
       if (here === undefined || expireTimeOf(here) <= env.clock.now())
         return lost !== undefined && mayForbid(lost.policy) ? [await restriction('', true)] : [];

@@ -6,15 +6,16 @@
 import { sameJson } from '../../../../base/json.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import {
-  copyRows,
-  type LostRows,
+  copyingBy,
   type LostRule,
-  onlyRow,
+  lostDocument,
+  nameBelow,
   type PutBack,
   type PutBackContext,
   RESTRICTS,
   settingRow,
   unlessDeleted,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
 import {
   CONFIG,
@@ -24,7 +25,6 @@ import {
   quotaFolder,
 } from '../../../../model/mounts/quotas.ts';
 import { liveChain } from '../../../../model/namespaces/registry.ts';
-import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
 import { conflictingQuota, storeQuota } from '../../quotas/scope.ts';
 
@@ -45,22 +45,16 @@ function quotas(core: Core, type: QuotaType, isLocal: boolean): PutBack {
     kind: 'quota',
     pathOf: (key) =>
       key.startsWith(folder) ? `quotas/${type}/${key.slice(folder.length)}${suffix}` : undefined,
-    locate: async (_at, rows) => `quotas/${type}/${onlyRow(rows)[0].slice(folder.length)}`,
-    async plan(at, rows) {
-      const copy = await copyRows(at, rows);
-      const lost = lostQuota(rows);
-      return lost === undefined ? copy : { ...copy, apply: () => putBack(core, at, type, lost) };
-    },
-    async restrictions({ tx }, rows) {
-      const [lost, here] = [lostQuota(rows), await getJson<Stored>(tx, onlyRow(rows)[0])];
+    locate: async (_at, rows) => `quotas/${type}/${nameBelow(folder, rows)}`,
+    plan: copyingBy((at, rows, copy) => {
+      const lost = lostDocument<Stored>(rows);
+      return lost === undefined ? copy() : putBack(core, at, type, lost);
+    }),
+    async restrictions(at, rows) {
+      const { lost, here } = await versionsOf<Stored>(at, rows);
       return lost === undefined || (here !== undefined && onlyRaises(here, lost)) ? [] : [RESTRICTS];
     },
   };
-}
-
-function lostQuota(rows: LostRows): Stored | undefined {
-  const [, stored] = onlyRow(rows);
-  return stored && parseJsonEntry<Stored>(stored);
 }
 
 async function putBack(core: Core, { tx }: PutBackContext, type: QuotaType, lost: Stored): Promise<void> {

@@ -4,14 +4,13 @@
  * this cluster has not changed it since the failover. `otherwise` is the operator's message when `plan` returns undefined.
  */
 
-import { namedRows, onlyRow, type PutBack, REVOKES } from '../../../../model/logical/lost-writes.ts';
+import { namedRows, type PutBack, REVOKES, versionsOf } from '../../../../model/logical/lost-writes.ts';
 import { isSameEnrolment } from '../../../../replication/link/enroll/registry.ts';
 import {
   type KnownSecondary,
   ROLE_KEY,
   SECONDARIES_PREFIX,
 } from '../../../../replication/performance/rows.ts';
-import { getJson, parseJsonEntry } from '../../../../storage/barrier/json-entry.ts';
 import type { Core } from '../../../kernel/core.ts';
 
 const REVOKE = 'replication/performance/primary/revoke-secondary';
@@ -23,13 +22,13 @@ export function revokedSecondaries({ replication }: Core): PutBack {
     needs: [ROLE_KEY],
     otherwise:
       'A performance secondary was added, or the performance role changed. Compare "known_secondaries" with what you expect, and repeat the command.',
-    async plan({ tx, related, isNew, untouched }, rows) {
+    async plan(at, rows) {
+      const { tx, related, isNew, untouched } = at;
       // A demotion deletes these entries too, so nothing is put back if the lost writes changed the performance role.
       if (isNew || related.has(ROLE_KEY)) return undefined;
-      const [key, lost] = onlyRow(rows);
-      const here = await getJson<KnownSecondary>(tx, key);
+      const { lost, here } = await versionsOf<KnownSecondary>(at, rows);
       if (here === undefined) return lost ? undefined : { action: 'delete', state: 'same', apply() {} };
-      if (lost && isSameEnrolment(parseJsonEntry<KnownSecondary>(lost), here)) return undefined;
+      if (lost && isSameEnrolment(lost, here)) return undefined;
       return {
         action: 'delete',
         name: here.id,

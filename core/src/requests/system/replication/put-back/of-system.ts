@@ -23,13 +23,13 @@ import {
 import { ANY_MODE_KEY } from '../../../../model/identity/policy-mode.ts';
 import {
   type Collection,
-  copyRows,
+  copyingBy,
   ifPresent,
   type LostRule,
+  lostDocument,
+  nameBelow,
   namedRows,
-  onlyRow,
   type PutBack,
-  RESTRICTS,
   settingRow,
   unlessDeleted,
 } from '../../../../model/logical/lost-writes.ts';
@@ -58,9 +58,7 @@ export function systemRules(core: Core): readonly LostRule[] {
     UI_HEADERS,
     ...quotaRules(core),
     ...pluginRules(core),
-    settingRow(CORS_KEY, 'config/cors', async ({ tx }) =>
-      (await tx.get(CORS_KEY)) === undefined ? [] : [RESTRICTS],
-    ),
+    settingRow(CORS_KEY, 'config/cors', ifPresent),
     settingRow(ANY_MODE_KEY, 'config/group-policy-application', ifPresent),
     settingRow(ROTATION_CONFIG, 'rotate/config', unlessDeleted),
     backupSchedules(core),
@@ -101,11 +99,7 @@ function auditedHeaders(): Collection<AuditedHeaders[string]> {
       new Map(Object.entries(stored ? parseJsonEntry<AuditedHeaders>(stored) : DEFAULT_AUDITED_HEADERS)),
     find: async ({ tx }, name) => new Map(Object.entries(await getAuditedHeaders(tx))).get(name),
     itemPath: (name) => `config/auditing/request-headers/${name}`,
-    change: ({ tx }, { id, lost }) => ({
-      async apply() {
-        await setAuditedHeader(tx, id, lost);
-      },
-    }),
+    change: ({ tx }, { id, lost }) => ({ apply: async () => void (await setAuditedHeader(tx, id, lost)) }),
     // A removed header may be one that holds a secret.
     restricts: () => true,
   };
@@ -130,34 +124,24 @@ const UI_HEADERS: Collection<readonly string[]> = {
 function backupSchedules({ backups, env }: Core): PutBack {
   return {
     ...namedRows('backup', SETTINGS_PREFIX, 'replication/dr/backup/config/'),
-    async plan(at, rows) {
-      const copy = await copyRows(at, rows);
-      const [key, stored] = onlyRow(rows);
-      const name = key.slice(SETTINGS_PREFIX.length);
-      return {
-        ...copy,
-        async apply() {
-          const lost = stored && parseJsonEntry<Settings>(stored);
-          const sharing = (await readBackups(at.tx)).filter(
-            ({ settings }) => lost && shareFiles(settings, lost),
-          );
-          const conflicting = sharing.find((other) => other.name !== name);
-          if (conflicting !== undefined)
-            throw badRequest(`the backup "${conflicting.name}" uses the same files: delete it first`);
-          await copy.apply();
-          // Restore tests of other files say nothing about these.
-          if (sharing.length === 0) at.tx.delete(RESTORE_TESTS_PREFIX + name);
-          at.tx.afterCommit(() => {
-            backups.reload(name).catch((error: unknown) => {
-              env.log.named('backup').write('error', 'could not start a backup that was put back', {
-                name,
-                reason: String(error),
-              });
-            });
+    plan: copyingBy(async (at, rows, copy) => {
+      const [name, lost] = [nameBelow(SETTINGS_PREFIX, rows), lostDocument<Settings>(rows)];
+      const sharing = (await readBackups(at.tx)).filter(({ settings }) => lost && shareFiles(settings, lost));
+      const conflicting = sharing.find((other) => other.name !== name);
+      if (conflicting !== undefined)
+        throw badRequest(`the backup "${conflicting.name}" uses the same files: delete it first`);
+      await copy();
+      // Restore tests of other files say nothing about these.
+      if (sharing.length === 0) at.tx.delete(RESTORE_TESTS_PREFIX + name);
+      at.tx.afterCommit(() => {
+        backups.reload(name).catch((error: unknown) => {
+          env.log.named('backup').write('error', 'could not start a backup that was put back', {
+            name,
+            reason: String(error),
           });
-        },
-      };
-    },
+        });
+      });
+    }),
     // The lost change may have stopped writing to a destination that is no longer trusted.
     restrictions: ifPresent,
   };

@@ -16,13 +16,15 @@ import {
   copyRows,
   type LostRows,
   type LostRule,
+  lostDocument,
   NARROWS,
+  nameBelow,
   namedRows,
-  onlyRow,
   type PutBack,
   type PutBackContext,
   type PutBackPlan,
   REVOKES,
+  versionsOf,
 } from '../../../../model/logical/lost-writes.ts';
 import { engineNamed } from '../../../../model/mounts/catalog.ts';
 import { mountPrefix } from '../../../../model/mounts/mount.ts';
@@ -75,8 +77,7 @@ export function tokenRules(core: Core): readonly LostRule[] {
     {
       ...namedRows('config', IMPORTED_BATCH_KEY, 'import/batch-tokens'),
       async restrictions({ tx, env }, rows) {
-        const [, lost] = onlyRow(rows);
-        const until = (lost && parseJsonEntry<BatchKeys>(lost).window?.until) ?? 0;
+        const until = lostDocument<BatchKeys>(rows)?.window?.until ?? 0;
         return until < ((await batchKeys(tx, env))?.window?.until ?? 0) ? [REVOKES] : [];
       },
     },
@@ -90,23 +91,15 @@ export function tokenRules(core: Core): readonly LostRule[] {
 }
 
 function lockRule({ lockout }: Core): PutBack {
-  const locksOf = async ({ tx }: PutBackContext, rows: LostRows) => {
-    const [key, stored] = onlyRow(rows);
-    const [lost, here] = [stored && parseJsonEntry<Lock>(stored), await getJson<Lock>(tx, key)];
-    return {
-      lost,
-      here,
-      accessor: key.slice(LOCKS.length).split('/')[0] ?? '',
-      user: (lost ?? here)?.user ?? '',
-    };
-  };
+  const accessorOf = (rows: LostRows) => nameBelow(LOCKS, rows).split('/')[0] ?? '';
   return {
     ...namedRows('lockout', LOCKS, 'locked-users/'),
-    locate: async (at, rows) => `locked-users/${(await locksOf(at, rows)).accessor}`,
+    locate: async (_at, rows) => `locked-users/${accessorOf(rows)}`,
     async plan(at, rows) {
-      const { lost, here, accessor, user: name } = await locksOf(at, rows);
+      const { lost, here } = await versionsOf<Lock>(at, rows);
+      const name = (lost ?? here)?.user ?? '';
       const copy = { ...(await copyRows(at, rows)), name };
-      if (lost === undefined) return { ...copy, apply: () => lockout.unlock(at.tx, accessor, name) };
+      if (lost === undefined) return { ...copy, apply: () => lockout.unlock(at.tx, accessorOf(rows), name) };
       return lost.until <= Math.max(at.env.clock.now(), here?.until ?? 0) ? { ...copy, state: 'same' } : copy;
     },
     restrictions: async (_at, _rows, { action }) => (action === 'write' ? [NARROWS] : []),
@@ -120,8 +113,7 @@ function lockRule({ lockout }: Core): PutBack {
  */
 async function planLease(core: Core, at: PutBackContext, rows: LostRows): Promise<PutBackPlan | undefined> {
   const { tx, untouched, env } = at;
-  const [stored] = rows.values();
-  const lost = stored && parseJsonEntry<LeaseRow>(stored);
+  const lost = lostDocument<LeaseRow>(rows);
   // A lost revocation is repeated by the cluster itself (stranded/endings.ts).
   if (lost?.kind !== 'secret' || lost.attempts !== undefined) return undefined;
   const found = await findMountInCluster(tx, lost.path);

@@ -40,7 +40,6 @@ import { movedTo } from './of-mounts.ts';
 import type { LostWrite } from './plan.ts';
 import {
   type Covers,
-  cached,
   excessOf,
   folderRange,
   governsLogin,
@@ -247,7 +246,7 @@ export class Prerequisites {
 
   /** The restrictions on who may use a secrets engine at its location. */
   #governingOf(mount: MountEntry): Promise<Map<LostRestriction, Covers>> {
-    return cached(this.#governing, mountRequestPath(mount), async () => {
+    return this.#governing.getOrInsertComputed(mountRequestPath(mount), async () => {
       const found = new Map<LostRestriction, Covers>();
       for (const restriction of this.#ofAccess) {
         const covers = await this.#access.to(restriction, mount);
@@ -259,12 +258,12 @@ export class Prerequisites {
   }
 
   #holdersIn(namespace: Namespace | undefined): Promise<Holders> {
-    return cached(this.#holders, namespacePath(namespace), async () => {
+    return this.#holders.getOrInsertComputed(namespacePath(namespace), async () => {
       const holders: Holders = { byPolicy: new Map(), ofAny: [], withEntity: [] };
       for (const restriction of this.#ofAccess) {
         const names = await this.#access.policiesIn(restriction, namespace);
         if (names === 'any') holders.ofAny.push(restriction);
-        else for (const name of new Set(names)) cached(holders.byPolicy, name, () => []).push(restriction);
+        else for (const name of new Set(names)) holders.byPolicy.getOrInsert(name, []).push(restriction);
         if (await this.#access.hasEntity(restriction, namespace)) holders.withEntity.push(restriction);
         await this.#pace();
       }

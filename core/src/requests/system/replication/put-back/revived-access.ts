@@ -133,12 +133,14 @@ export class RevivedAccess {
     if (mount.table !== 'auth') return [...named, ...(await policiesOfGroups(home, groupsOf(write)))];
     const isOfAnyRole = admitsToAnyRole(write);
     if (!isOfAnyRole && named.length === 0 && !['role', 'user'].includes(how.kind)) return [];
-    const unnamed = await cached(this.#policies, `${mount.uuid}${isOfAnyRole ? '' : ' aliases'}`, () =>
-      this.#core.store.read((tx) =>
-        isOfAnyRole
-          ? policiesOfMethod(this.#core, withoutWrites(tx), mount, this.#pace)
-          : policiesOfAliases(withoutWrites(tx), mount, this.#pace),
-      ),
+    const unnamed = await this.#policies.getOrInsertComputed(
+      `${mount.uuid}${isOfAnyRole ? '' : ' aliases'}`,
+      () =>
+        this.#core.store.read((tx) =>
+          isOfAnyRole
+            ? policiesOfMethod(this.#core, withoutWrites(tx), mount, this.#pace)
+            : policiesOfAliases(withoutWrites(tx), mount, this.#pace),
+        ),
     );
     if (unnamed === 'any') return 'any';
     const lost = (await this.#grantsByNamespace()).get(namespacePath(write.owner.mount.namespace));
@@ -169,7 +171,7 @@ export class RevivedAccess {
   }
 
   #rangesOfPolicy(namespace: Namespace | undefined, name: string): Promise<readonly PathRange[]> {
-    return cached(this.#ranges, JSON.stringify([namespace?.id, name]), () =>
+    return this.#ranges.getOrInsertComputed(JSON.stringify([namespace?.id, name]), () =>
       this.#core.store.read((tx) => rangesOf(inNamespace(tx, namespace), [name], this.#pace)),
     );
   }
@@ -180,7 +182,7 @@ export class RevivedAccess {
       const all = new Map<string, LostGrants>();
       for (const write of this.#grants) {
         const { namespace, type, uuid } = write.owner.mount;
-        const home = cached(all, namespacePath(namespace), () => ({
+        const home = all.getOrInsertComputed(namespacePath(namespace), () => ({
           namespace,
           policies: new Map(),
           byMount: new Map(),
@@ -188,7 +190,7 @@ export class RevivedAccess {
         }));
         const policy = policyOf(write);
         const names =
-          type === 'identity' ? home.ofIdentity : cached(home.byMount, uuid, () => new Set<string>());
+          type === 'identity' ? home.ofIdentity : home.byMount.getOrInsert(uuid, new Set<string>());
         if (policy)
           home.policies.set(
             policy.name,
@@ -258,16 +260,19 @@ export class RevivedAccess {
     const { store } = this.#core;
     const login = loginOf(restriction);
     if (login && (await this.#mayBeMember(login, namespace))) return [ALL_PATHS];
-    return cached(this.#ranges, login ? nameOfLogin(restriction, login) : restriction.path, async () => {
-      if (login === undefined)
-        return store.read((tx) => excessOf(tx, restriction.source, 'here', this.#pace));
-      const names = await this.#policiesOf(restriction, login);
-      return store.read((tx) => rangesOf(inNamespace(tx, login.namespace), names, this.#pace));
-    });
+    return this.#ranges.getOrInsertComputed(
+      login ? nameOfLogin(restriction, login) : restriction.path,
+      async () => {
+        if (login === undefined)
+          return store.read((tx) => excessOf(tx, restriction.source, 'here', this.#pace));
+        const names = await this.#policiesOf(restriction, login);
+        return store.read((tx) => rangesOf(inNamespace(tx, login.namespace), names, this.#pace));
+      },
+    );
   }
 
   #policiesOf(restriction: LostRestriction, login: MountEntry): Promise<PolicyNames> {
-    return cached(this.#policies, nameOfLogin(restriction, login), () =>
+    return this.#policies.getOrInsertComputed(nameOfLogin(restriction, login), () =>
       this.#core.store.read(async (whole) => {
         const tx = inNamespace(withoutWrites(whole), login.namespace);
         if (login.table === 'auth') return policiesOfMethod(this.#core, tx, login, this.#pace);
@@ -281,7 +286,7 @@ export class RevivedAccess {
   /** Whether `namespace` is below that of the login, and a group on the way to it has members from an ancestor. */
   async #mayBeMember(login: MountEntry, namespace: Namespace | undefined): Promise<boolean> {
     if (!isWithin(namespace, login.namespace) || sameNamespace(namespace, login.namespace)) return false;
-    return cached(this.#foreign, namespacePath(namespace), () =>
+    return this.#foreign.getOrInsertComputed(namespacePath(namespace), () =>
       this.#core.store.read(async (whole) => {
         const tx = inNamespace(whole, namespace);
         for (const home of [tx, ...(await inAncestors(tx))])
@@ -296,7 +301,7 @@ export class RevivedAccess {
       'key' in source && (await this.#core.store.read((tx) => getJson<TokenEntry>(tx, source.key)));
     if (!token) return undefined;
     const name = JSON.stringify([namespace, token.namespace, token.policies, token.entityId]);
-    return cached(this.#callers, name, () => callerAt(this.#core, token, namespace));
+    return this.#callers.getOrInsertComputed(name, () => callerAt(this.#core, token, namespace));
   }
 }
 
@@ -378,9 +383,4 @@ function callerAt({ store, memory, env }: Core, token: TokenEntry, namespace: Na
       if (error instanceof Refusal && error.status === 403) return undefined;
       throw error;
     });
-}
-
-/** The value that `known` has for `name`, which is created on first use. */
-export function cached<T>(known: Map<string, T>, name: string, create: () => T): T {
-  return known.getOrInsertComputed(name, create);
 }

@@ -11,9 +11,9 @@ import type { Core } from '../../../kernel/core.ts';
 import { systemKeys } from '../../storage-keys.ts';
 import { type KeyOwner, keyOfOwner, type LostOp } from '../stranded/lost-changes.ts';
 import { MEMBER_RULES } from './of-identity.ts';
-import { mfaRules } from './of-mfa.ts';
+import { MFA_RULES } from './of-mfa.ts';
 import { mountRules } from './of-mounts.ts';
-import { namespaceRules } from './of-namespaces.ts';
+import { namespaceRule } from './of-namespaces.ts';
 import { systemRules } from './of-system.ts';
 
 /**
@@ -45,8 +45,8 @@ export class PutBackRules {
   constructor(core: Core) {
     this.#kernel = [
       ...MEMBER_RULES,
-      ...mfaRules(),
-      ...namespaceRules(core),
+      ...MFA_RULES,
+      namespaceRule(core),
       ...mountRules(core),
       ...systemRules(core),
     ];
@@ -55,11 +55,9 @@ export class PutBackRules {
   /** Returns all put-back rules of the owner's mount. */
   of(owner: KeyOwner): readonly LostRule[] {
     const table = tableOf(owner);
-    const rules = this.#known.get(table) ?? [
+    return this.#known.getOrInsertComputed(table, () => [
       ...new Set(table?.families.flatMap((family) => this.#ofFamily(family))),
-    ];
-    this.#known.set(table, rules);
-    return rules;
+    ]);
   }
 
   /** Returns the rule and API path for one storage key. */

@@ -22,6 +22,8 @@ export type ApplyOutcome = {
   readonly undone?: true;
 };
 
+type OutcomeOf<T> = ApplyOutcome & { readonly item: T };
+
 /** The marks of the writes that are applied in the same transaction. */
 export type CommitMarks = ReadonlySet<string | undefined>;
 
@@ -56,7 +58,7 @@ export async function applyEach<T extends { readonly owner: KeyOwner; readonly i
   apply: Apply<T>,
   markOf: (item: T) => string | undefined,
 ): Promise<{
-  readonly outcomes: readonly (ApplyOutcome & { readonly item: T })[];
+  readonly outcomes: readonly OutcomeOf<T>[];
   readonly headers: NonNullable<Response['headers']>;
 }> {
   const { env, store } = core;
@@ -65,23 +67,19 @@ export async function applyEach<T extends { readonly owner: KeyOwner; readonly i
     demandOfMount(core, mount),
   );
   await guard.admit(demands);
-  const outcomes = new Map<T, ApplyOutcome & { readonly item: T }>();
+  const attempt = async (item: T) => ({
+    item,
+    ...(await store.transact((tx) => apply(tx, item, new Set())).catch(failed)),
+  });
+  const outcomes = new Map<T, OutcomeOf<T>>();
   // One change may need another: a secret its mount, a group its members.
   for (let open = items, round = 0; open.length > 0 && round < ROUNDS_MAX; round++) {
-    const attempt = async (item: T) => ({
-      item,
-      ...(await store.transact((tx) => apply(tx, item, new Set())).catch(failed)),
-    });
-    const tried: (ApplyOutcome & { readonly item: T })[] = [];
+    const tried: OutcomeOf<T>[] = [];
     // A change of one item in a shared entry, such as a mount in a mount table, conflicts with others of that entry, and other
     // changes depend on it. So those are applied first, one by one.
     for (const one of open.filter(({ item }) => item !== undefined)) tried.push(await attempt(one));
-    for (const outcome of await inBatches(
-      env,
-      open.filter(({ item }) => item === undefined),
-      attempt,
-    ))
-      tried.push(outcome);
+    const others = open.filter(({ item }) => item === undefined);
+    for (const outcome of await inBatches(env, others, attempt)) tried.push(outcome);
     for (const outcome of tried) outcomes.set(outcome.item, outcome);
     const left = tried.filter(({ result, waits }) => result === 'failed' || waits).map(({ item }) => item);
     if (left.length < open.length) {
@@ -109,13 +107,13 @@ async function applyTogether<T>(
   waiting: readonly T[],
   apply: Apply<T>,
   markOf: (item: T) => string | undefined,
-): Promise<readonly (ApplyOutcome & { readonly item: T })[]> {
+): Promise<readonly OutcomeOf<T>[]> {
   for (let group = waiting; group.length > 1;) {
     const marks = new Set(group.map(markOf));
     const attempted = group;
     try {
       return await store.transact(async (tx) => {
-        const tried: (ApplyOutcome & { readonly item: T })[] = [];
+        const tried: OutcomeOf<T>[] = [];
         for (const item of attempted) tried.push({ item, ...(await apply(tx, item, marks).catch(failed)) });
         group = tried.filter(({ reason }) => reason === '').map(({ item }) => item);
         if (group.length < attempted.length) throw ROLLBACK;

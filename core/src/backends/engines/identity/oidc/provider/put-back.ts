@@ -4,19 +4,19 @@
  */
 
 import {
-  copyRows,
+  copyingBy,
   grantingRows,
   type LostRows,
   type LostRule,
+  lostDocument,
   NARROWS,
+  nameBelow,
   namedRows,
-  onlyRow,
   type PutBack,
   type PutBackContext,
-  type PutBackPlan,
+  RESTRICTS,
   REVOKES,
 } from '../../../../../model/logical/lost-writes.ts';
-import { parseJsonEntry } from '../../../../../storage/barrier/json-entry.ts';
 import { mustHavePairs } from '../put-back.ts';
 import {
   assignments,
@@ -31,7 +31,7 @@ import {
 /** The put-back rules, one for each kind of entry. */
 export const providerPutBack: readonly LostRule[] = [
   listingRows('provider', providers),
-  { ...listingRows('client', clients), plan: planClient },
+  { ...listingRows('client', clients), plan: copyingBy(storeClient) },
   listingRows('assignment', assignments),
   grantingRows('scope', scopes.prefix, 'oidc/scope/'),
 ];
@@ -45,12 +45,10 @@ function listingRows<T extends object>(kind: string, table: Table<T>): PutBack {
   return {
     ...namedRows(kind, table.prefix, `oidc/${kind}/`),
     async restrictions({ tx }, rows) {
-      const [key, stored] = onlyRow(rows);
-      const here = await table.get(tx, key.slice(table.prefix.length));
-      const lost = stored && parseJsonEntry<T>(stored);
+      const [lost, here] = [lostDocument<T>(rows), await table.get(tx, nameBelow(table.prefix, rows))];
       if (here === undefined || (lost && onlyAdds(here, lost))) return [];
-      if (lost === undefined) return [kind === 'client' ? REVOKES : {}];
-      return [onlyAdds(lost, here) ? NARROWS : {}];
+      if (lost === undefined) return [kind === 'client' ? REVOKES : RESTRICTS];
+      return [onlyAdds(lost, here) ? NARROWS : RESTRICTS];
     },
   };
 }
@@ -64,14 +62,8 @@ function onlyAdds(before: object, after: object): boolean {
   });
 }
 
-async function planClient(at: PutBackContext, rows: LostRows): Promise<PutBackPlan> {
-  const [key, stored] = onlyRow(rows);
-  const lost = stored && parseJsonEntry<Client>(stored);
-  return {
-    ...(await copyRows(at, rows)),
-    async apply() {
-      if (lost !== undefined) await mustHavePairs(at.tx, lost.key);
-      await replaceClient(at.tx, key.slice(clients.prefix.length), lost);
-    },
-  };
+async function storeClient({ tx }: PutBackContext, rows: LostRows): Promise<void> {
+  const lost = lostDocument<Client>(rows);
+  if (lost !== undefined) await mustHavePairs(tx, lost.key);
+  await replaceClient(tx, nameBelow(clients.prefix, rows), lost);
 }
