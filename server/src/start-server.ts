@@ -485,6 +485,6 @@ function openUi(handler: () => Vault | undefined, env: Env): Ui {
     files,
     async () => files.get('index.html') as UiFile,
     custom,
-    async () => (await handler()?.core.replication.peerAddresses()) ?? [],
+    async () => (await handler()?.core.replication.locator.peerAddresses()) ?? [],
   );
 }

@@ -84,8 +84,9 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     name: 'answer-before-the-fence',
     file: 'replication/dr/primary/handshake.ts',
-    find: 'await this.#deps.fence(threat, hello);',
-    replace: 'void this.#deps.env.timers.sleep(500).then(() => this.#deps.fence(threat, hello));',
+    find: 'await this.#parts.fencer.fence(threat, hello);',
+    replace:
+      'void this.#parts.deps.env.timers.sleep(500).then(() => this.#parts.fencer.fence(threat, hello));',
     breaks: 'the old primary confirms a promotion announcement before it is fenced',
     profile: 'promote-both',
   },

@@ -388,7 +388,7 @@ export class SelfTests {
         if ((status === DR_SECONDARY_STATUS) !== (role === 'secondary'))
           throw new Fault(`${url} responded with status ${status}`);
       });
-    const outcomes = await Promise.all((await core.replication.peerAddresses()).map(probeAddress));
+    const outcomes = await Promise.all((await core.replication.locator.peerAddresses()).map(probeAddress));
     return outcomes.includes('passed') ? 'passed' : (outcomes[0] ?? 'skipped');
   }
 

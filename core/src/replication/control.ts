@@ -4,20 +4,19 @@
  */
 
 import type { DrStatus } from '@holdfast/api/dr-status';
-import type { ObservedCluster, Readiness, WhoServes } from '@holdfast/api/failover';
-import type { TopologyCluster } from '@holdfast/api/history';
-import type { NodeHealth } from '@holdfast/api/node-health';
+import type { Readiness } from '@holdfast/api/failover';
 import type { SourceDetails, SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../base/bytes.ts';
 import type { Memory } from '../base/memory.ts';
 import type { Caller } from '../model/logical/context.ts';
 import type { Response } from '../model/logical/request.ts';
-import type { AccessRequest } from '../model/policy/acl.ts';
 import type { Tx } from '../storage/barrier/store.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import type { RekeyGuard } from '../storage/seal/ceremonies.ts';
 import type { Activations } from './activations.ts';
+import type { DrRequest } from './dr/authorize.ts';
 import type { ConvertedOptions, Restored, RestoreOptions } from './dr/commands/restore.ts';
+import type { UpdatePrimaryOptions } from './dr/commands/update-primary.ts';
 import type { CopyState } from './dr/copy-state.ts';
 import type { Forwarding } from './dr/forwarding.ts';
 import type { KeyGuard } from './dr/keys/key-guard.ts';
@@ -36,7 +35,9 @@ import type { ClusterHistory } from './operations/history/history.ts';
 import type { Hooks } from './operations/hooks/hooks.ts';
 import type { PerformanceMonitor } from './operations/performance/monitor.ts';
 import type { Reports } from './operations/reports/reports.ts';
+import type { PrimaryLocator } from './operations/status/locator.ts';
 import type { StrandedSurvey } from './operations/stranded-survey.ts';
+import type { DirectPromotion } from './operations/workflows/direct-promote.ts';
 import type { Workflows } from './operations/workflows/workflows.ts';
 import type { Performance } from './performance/performance.ts';
 import type { ReplicationKind } from './skeleton/kind.ts';
@@ -96,15 +97,10 @@ export interface ReplicationControl {
   settled(): Promise<void> | undefined;
   /** The `data` of dr/status. */
   status(): Promise<DrStatus>;
-  /** Returns the readiness for a failover. This and `whoServes`, which names the active primary, also work on a sealed node. */
+  /** Returns the readiness for a failover. It also works on a sealed node. */
   readiness(): Promise<Readiness>;
-  whoServes(): Promise<WhoServes>;
-  /** Returns this cluster's own state. This and `peerAddresses` contact no other cluster, and work while this node is sealed. */
-  observeOwnCluster(): Promise<ObservedCluster | undefined>;
-  peerAddresses(): Promise<readonly string[]>;
-  topology(): Promise<readonly TopologyCluster[]>;
-  /** Returns the health of the node at `address`, which must belong to the replication set. */
-  nodeHealth(address: string): Promise<NodeHealth>;
+  /** Finds the active primary, and the other clusters of the replication set. It also works on a sealed node. */
+  readonly locator: PrimaryLocator;
   readonly workflows: Pick<Workflows, 'plan' | 'run' | 'isRunning' | 'reports'>;
   /** The signed reports of the replication set. */
   readonly reports: Pick<
@@ -123,19 +119,8 @@ export interface ReplicationControl {
   revokeSecondary(options: { readonly id: string }): Promise<Response>;
   generatePublicKey(): Promise<Response>;
   enableSecondary(options: ConnectOptions): Promise<Response>;
-  promote(options: {
-    readonly primaryClusterAddr: string;
-    readonly force: boolean;
-    readonly withoutWitness?: boolean;
-    readonly orderedBy?: string;
-    readonly holder?: string | undefined;
-  }): Promise<Response>;
-  updatePrimary(
-    options: ConnectOptions & {
-      readonly updatePrimaryAddrs: readonly string[] | undefined;
-      readonly force: boolean;
-    },
-  ): Promise<Response>;
+  promote(options: DirectPromotion): Promise<Response>;
+  updatePrimary(options: UpdatePrimaryOptions): Promise<Response>;
   examineNode(membership: Membership): Promise<NodeFindings>;
   doctor(mode: ReplicationKind, options: DoctorOptions): Promise<Response>;
   /** Restarts replication: closes every connection and starts the current role again. */
@@ -161,10 +146,7 @@ export interface ReplicationControl {
     token: string | undefined,
     path: string,
     body: Readonly<Record<string, unknown>>,
-    asked?: {
-      readonly question?: AccessRequest;
-      readonly sudo?: boolean;
-      readonly remoteAddress?: string;
+    asked?: Pick<DrRequest, 'question' | 'sudo' | 'remoteAddress'> & {
       /** Caches the token's compiled policies. */
       readonly memory?: Memory;
     },

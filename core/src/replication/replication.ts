@@ -38,6 +38,7 @@ import { strandedNews, surveyStranded } from './operations/stranded-survey.ts';
 import { promoteDirectly } from './operations/workflows/direct-promote.ts';
 import { isFollowingPrimary } from './operations/workflows/steps.ts';
 import { checkCluster } from './operations/workflows/workflows.ts';
+import { secondaryToken as performanceToken } from './performance/commands/primary.ts';
 import type { NodeDeps } from './performance/deps.ts';
 import { disablingDr, enablingDr, promotingDr } from './performance/dr-commands.ts';
 import { Performance } from './performance/performance.ts';
@@ -91,7 +92,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
   const restorer = new Restorer(dr, restoreHooks(performance.roles.deps));
   const activations = new Activations(deps, {
     dr: (tx, options) => secondaryToken(dr, tx, options),
-    performance: (tx, options) => performance.secondaryToken(tx, options),
+    performance: (tx, options) => performanceToken(performance.roles, tx, options),
   });
   return {
     activations,
@@ -154,11 +155,7 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
       await deps.pluginBinaries?.refresh();
       return readiness.refreshed();
     },
-    whoServes: () => locator.locate(),
-    observeOwnCluster: () => locator.observeOwnCluster(),
-    peerAddresses: () => locator.peerAddresses(),
-    topology: () => locator.topology(),
-    nodeHealth: (address) => locator.nodeHealth(address),
+    locator,
     workflows: operations.workflows,
     reports: operations.reports,
     enablePrimary: (options) => enablingDr(performance.roles, 'primary', () => enablePrimary(dr, options)),

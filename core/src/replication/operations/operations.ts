@@ -10,7 +10,7 @@ import { FormerPrimaryTracker } from './facts/former-primary.ts';
 import { PeerRegistry } from './facts/peer-registry.ts';
 import { drSnapshotOf } from './facts/snapshot.ts';
 import { atStart, changesBetween } from './history/changes.ts';
-import { type ClusterHistory, HistoryRecorder } from './history/history.ts';
+import { HistoryRecorder } from './history/history.ts';
 import { observationOf } from './history/observation.ts';
 import { Hooks } from './hooks/hooks.ts';
 import { DamageRepairer } from './maintenance/damage-repairer.ts';
@@ -28,25 +28,9 @@ import { RoleChanges } from './workflows/role-changes.ts';
 import { createRpcHandler } from './workflows/rpc-handler.ts';
 import { Workflows } from './workflows/workflows.ts';
 
-export type Operations = {
-  readonly observer: DrObserver;
-  readonly history: ClusterHistory;
-  readonly hooks: Hooks;
-  readonly peers: PeerRegistry;
-  readonly readiness: ReadinessChecker;
-  readonly status: StatusReader;
-  readonly locator: PrimaryLocator;
-  readonly workflows: Workflows;
-  readonly reports: Reports;
-  readonly autoFailover: FailoverDriver;
-  readonly reindexer: Reindexer;
-  readonly merkle: MerkleChecker;
-  readonly monitor: PerformanceMonitor;
-};
-
 type Component = { start(sealed: Signal): Promise<void> | void; stop(): Promise<void> };
 
-export function createOperations(dr: Dr, performance: Performance, deps: OperationsDeps): Operations {
+export function createOperations(dr: Dr, performance: Performance, deps: OperationsDeps) {
   const { env, barrier } = dr.deps;
   const history = new HistoryRecorder(env, barrier, {
     prefix: 'own/replication/dr/history/',

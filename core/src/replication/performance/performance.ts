@@ -1,24 +1,13 @@
 /**
- * The facade of performance replication on one cluster, used by the node, the kernel and the sys/replication/performance
- * endpoints.
+ * The facade of performance replication on one cluster, used by the node and the kernel. The commands in `commands/` take
+ * its `roles`.
  */
 
 import type { PerformanceStatus } from '@holdfast/api/performance-status';
 import { Refusal } from '../../base/refusal.ts';
-import type { Json, Response } from '../../model/logical/request.ts';
-import type { ReadTx, Tx } from '../../storage/barrier/store.ts';
-import type { SecondaryTokenOptions } from '../link/enroll/issue.ts';
-import type { ConnectOptions } from '../link/enroll/unwrap.ts';
+import type { Json } from '../../model/logical/request.ts';
+import type { ReadTx } from '../../storage/barrier/store.ts';
 import type { WalFollower } from '../sync/retention.ts';
-import { disable } from './commands/disable.ts';
-import { demote, enablePrimary, revokeSecondary, secondaryToken } from './commands/primary.ts';
-import { type PromoteOptions, promote } from './commands/promote.ts';
-import {
-  enableSecondary,
-  generatePublicKey,
-  type UpdatePrimaryOptions,
-  updatePrimary,
-} from './commands/secondary.ts';
 import { Conflicts } from './conflicts.ts';
 import { awaitsRelease } from './departures/released.ts';
 import type { PerformanceDeps } from './deps.ts';
@@ -143,41 +132,5 @@ export class Performance {
       ...(paused.length > 0 && { paused_secondaries: paused.map(({ id }) => id) }),
       ...(purge && { filter_purge: purge }),
     };
-  }
-
-  enablePrimary(primaryClusterAddr: string): Promise<Response> {
-    return enablePrimary(this.roles, primaryClusterAddr);
-  }
-
-  secondaryToken(tx: Tx, options: SecondaryTokenOptions): Promise<Response> {
-    return secondaryToken(this.roles, tx, options);
-  }
-
-  revokeSecondary(tx: Tx, id: string): Promise<Response> {
-    return revokeSecondary(this.roles, tx, id);
-  }
-
-  demote(): Promise<Response> {
-    return demote(this.roles);
-  }
-
-  disable(as: 'primary' | 'secondary'): Promise<Response> {
-    return disable(this.roles, as);
-  }
-
-  generatePublicKey(): Promise<Response> {
-    return generatePublicKey(this.roles);
-  }
-
-  enableSecondary(options: ConnectOptions): Promise<Response> {
-    return enableSecondary(this.roles, options);
-  }
-
-  updatePrimary(options: UpdatePrimaryOptions): Promise<Response> {
-    return updatePrimary(this.roles, options);
-  }
-
-  promote(options: PromoteOptions): Promise<Response> {
-    return promote(this.roles, options);
   }
 }

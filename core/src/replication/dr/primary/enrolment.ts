@@ -10,6 +10,7 @@ import { sealTo } from '../../../base/sealed-box.ts';
 import type { Store } from '../../../storage/barrier/store.ts';
 import { holdsPackageKey, holdsPin, isSameEnrolment } from '../../link/enroll/registry.ts';
 import { MalformedFrame } from '../../link/frames/wire.ts';
+import type { ReplicationDeps } from '../deps.ts';
 import {
   findSecondary,
   type KnownSecondary,
@@ -18,7 +19,6 @@ import {
   saveSecondary,
 } from '../known-secondaries.ts';
 import type { Hello } from '../protocol/handshake.ts';
-import type { PrimaryDeps } from './deps.ts';
 
 const X25519_BYTES = 32;
 
@@ -29,7 +29,7 @@ export type Admitted = {
   readonly proven: boolean;
 };
 
-type Deps = Pick<PrimaryDeps, 'env' | 'barrier'>;
+type Deps = Pick<ReplicationDeps, 'env' | 'barrier'>;
 
 export function secondaryByPin(store: Store, pin: string): Promise<KnownSecondary | undefined> {
   return store.read(async (tx) => (await listSecondaries(tx)).find((known) => holdsPin(known, pin)));

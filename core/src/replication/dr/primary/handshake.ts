@@ -5,8 +5,9 @@
  * one, and presents the same certificate. In the startup check, a primary waits for its secondaries to confirm that none was
  * promoted.
  */
+
 import { assert } from '../../../base/assert.ts';
-import type { Log, Signal } from '../../../base/env.ts';
+import type { Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX } from '../../../base/limits.ts';
 import { pairsIn } from '../../link/enroll/certificates.ts';
 import { pinOf } from '../../link/enroll/credentials.ts';
@@ -23,20 +24,18 @@ import { welcomeTo } from '../protocol/greeting.ts';
 import type { Hello, Refuse, Welcome } from '../protocol/handshake.ts';
 import { hasLineageProof } from '../protocol/lineage-proof.ts';
 import { type AdmissionFacts, decideAdmission } from './admission.ts';
-import type { PrimaryDeps } from './deps.ts';
 import { type Admitted, claimActivation, secondaryByPin } from './enrolment.ts';
+import type { PrimaryParts } from './parts.ts';
 
 export type Incoming = IncomingPeer<Frame> & { readonly isConnectedElsewhere: (hello: Hello) => boolean };
 
 export class Handshake {
-  readonly #deps: PrimaryDeps;
+  readonly #parts: PrimaryParts;
   readonly #incoming: Incoming;
-  readonly #log: Log;
 
-  constructor(deps: PrimaryDeps, incoming: Incoming) {
-    this.#deps = deps;
+  constructor(parts: PrimaryParts, incoming: Incoming) {
+    this.#parts = parts;
     this.#incoming = incoming;
-    this.#log = deps.env.log.named('replication');
   }
 
   /**
@@ -44,14 +43,15 @@ export class Handshake {
    * cluster.
    */
   async run(signal: Signal): Promise<Admitted | undefined> {
-    const { env, barrier, instanceId, rpc } = this.#deps;
+    const { deps, identity, observer } = this.#parts;
+    const { env, barrier } = deps;
     const { channel, first, pin } = this.#incoming;
-    if (first?.kind === 'rpc') return rpc(channel, first, signal).then(() => undefined);
+    if (first?.kind === 'rpc') return observer.handleRpc(channel, first, signal).then(() => undefined);
     const hello = expectFrame(first, 'hello');
     const mineAtTheirHead = await hashAt(barrier.ledger, hello.head.index);
-    const copy = pairsIn(this.#deps.row()).some(({ server }) => pinOf(env.crypto, server) === pin);
+    const copy = pairsIn(this.#parts.row()).some(({ server }) => pinOf(env.crypto, server) === pin);
     // This process has dialled itself.
-    if (copy && hello.instanceId === instanceId) return undefined;
+    if (copy && hello.instanceId === identity.instanceId) return undefined;
     const known = await secondaryByPin(barrier, pin);
     const proven = hasLineageProof(barrier, hello, known?.rotation);
     // Nothing is awaited between reading the facts and acting on them, so the fenced state cannot change in between.
@@ -68,8 +68,9 @@ export class Handshake {
     known: AdmissionFacts['row'],
     peer: Pick<AdmissionFacts, 'mineAtTheirHead' | 'proven' | 'copy'>,
   ): AdmissionFacts {
-    const { env, barrier, clusterId, fenced } = this.#deps;
-    const [row, rotation] = [this.#deps.row(), rotationOf(barrier)];
+    const { deps, identity, fencer, copyState } = this.#parts;
+    const { env, barrier } = deps;
+    const [row, rotation] = [this.#parts.row(), rotationOf(barrier)];
     const { pin, isConnectedElsewhere } = this.#incoming;
     const formerRow =
       known === undefined ? row.formerSecondaries?.find((secondary) => holdsPin(secondary, pin)) : undefined;
@@ -81,12 +82,12 @@ export class Handshake {
       rotation,
       outdated: needsKey && !hasLineageProof(barrier, hello, rotation),
       setId: row.setId,
-      clusterId,
+      clusterId: identity.clusterId,
       history: { epochs: barrier.ledger.epochs(), head: barrier.ledger.head() },
-      fenced: fenced(),
+      fenced: fencer.isFenced(),
       row: known ?? former,
       former: former !== undefined,
-      isOfOriginal: this.#deps.copyState.sharesSecondary((known ?? former)?.created ?? 0),
+      isOfOriginal: copyState.sharesSecondary((known ?? former)?.created ?? 0),
       elsewhere: isConnectedElsewhere(hello),
       features: barrier.ledger.features(),
       now: env.clock.now(),
@@ -96,7 +97,7 @@ export class Handshake {
   /** The fence is durable before the peer gets any response (R8). */
   async #fence(hello: Hello, threat: Threat, facts: AdmissionFacts): Promise<undefined> {
     assert(facts.proven, 'only a peer with a lineage proof can fence a primary');
-    await this.#deps.fence(threat, hello);
+    await this.#parts.fencer.fence(threat, hello);
     await this.#send({
       kind: 'refuse',
       code: 'fenced',
@@ -110,53 +111,62 @@ export class Handshake {
     refusal: Refuse,
     { proven, former, row, outdated }: AdmissionFacts,
   ): Promise<undefined> {
-    const deps = this.#deps;
+    const { fencer, check, log } = this.#parts;
     const fenced = refusal.code === 'fenced';
     const announces = hello.purpose === 'announce';
-    if (fenced) await deps.fenceRaised();
-    if (fenced && proven && announces && !outdated) deps.successorSpoke(hello);
+    if (fenced) await fencer.stored();
+    if (fenced && proven && announces && !outdated) fencer.noteSuccessor(hello);
     // A successor keeps announcing itself to a primary that is already fenced, which is no cause for a warning.
-    this.#log.write(fenced && announces ? 'debug' : 'warn', 'the primary refused a secondary', {
+    log.write(fenced && announces ? 'debug' : 'warn', 'the primary refused a secondary', {
       secondary: hello.secondaryId,
       code: refusal.code,
       ...((refusal.code === 'version' || outdated) && { reason: refusal.text }),
     });
     // A former secondary that knows of no other primary has answered the startup check, though it may not follow.
-    if (former && row !== undefined && proven && refusal.code === 'revoked') deps.answered(row.id);
-    const successor = fenced && proven ? deps.successor() : undefined;
+    if (former && row !== undefined && proven && refusal.code === 'revoked') check.answered(row.id);
+    const successor = fenced && proven ? fencer.successor() : undefined;
     await this.#send({ ...refusal, ...(successor !== undefined && { successor }) });
     return undefined;
   }
 
   /** The welcome tells a copy that its original still runs. */
   async #respondToRestoredCopy(hello: Hello): Promise<undefined> {
-    this.#log.write('warn', 'a server restored from a snapshot of this cluster asked whether it still runs', {
-      address: this.#incoming.channel.connection.remoteAddress,
-    });
+    this.#parts.log.write(
+      'warn',
+      'a server restored from a snapshot of this cluster asked whether it still runs',
+      {
+        address: this.#incoming.channel.connection.remoteAddress,
+      },
+    );
     await this.#welcome(hello);
     return undefined;
   }
 
   async #admit(admitted: Admitted): Promise<Admitted | undefined> {
-    const deps = this.#deps;
+    const { deps, identity, observer, check, formerPeers, guard, log } = this.#parts;
     const { secondary, hello, proven } = admitted;
     assert(
       secondary.id === hello.secondaryId,
       'a secondary is admitted only under the ID of its certificate',
     );
-    if (proven) await deps.greeted(hello);
+    // A full disk must not keep the old primary out. The failover report then keeps its lower bound.
+    if (proven) await observer.secondaryGreeted(hello).catch(() => undefined);
     if (!(await claimActivation(deps.barrier, admitted))) {
       await this.#send({ kind: 'refuse', code: 'used', text: 'the activation token was already used' });
       return undefined;
     }
     // A hello on a connection that was closed meanwhile predates the current startup check, and does not answer it.
-    if (proven && this.#incoming.isCurrent()) deps.answered(secondary.id);
-    deps.joined(hello.clusterId);
-    await reportLostRotation(deps, deps.barrier.rootKeyInfo().id, hello.rootKeyIds);
-    await deps.guard.recount();
+    if (proven && this.#incoming.isCurrent()) check.answered(secondary.id);
+    formerPeers.joined(hello.clusterId);
+    await reportLostRotation(
+      { ...deps, recordEvent: observer.event },
+      deps.barrier.rootKeyInfo().id,
+      hello.rootKeyIds,
+    );
+    await guard.recount();
     await this.#welcome(hello);
-    if (hello.software !== deps.software) {
-      this.#log.write('warn', 'a secondary runs another release', {
+    if (hello.software !== identity.software) {
+      log.write('warn', 'a secondary runs another release', {
         secondary: secondary.id,
         release: hello.software,
       });
@@ -165,9 +175,15 @@ export class Handshake {
   }
 
   #welcome(hello: Hello): Promise<void> {
-    const { env, barrier, software, apiLevel, clusterId, clusterName, self } = this.#deps;
+    const { deps, identity, self } = this.#parts;
+    const { software, apiLevel, clusterId, clusterName } = identity;
     return this.#send(
-      welcomeTo(hello, { env, barrier, software, apiLevel, self: { clusterId, clusterName, ...self() } }),
+      welcomeTo(hello, {
+        ...deps,
+        software,
+        apiLevel,
+        self: { clusterId, clusterName, ...self.addresses() },
+      }),
     );
   }
 

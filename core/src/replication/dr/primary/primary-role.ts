@@ -14,7 +14,6 @@ import { Jobs } from '../../../base/jobs.ts';
 import { HEARTBEAT_MS } from '../../../base/limits.ts';
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
-import { isStrict } from '../../skeleton/own-seal.ts';
 import { StartupCheck } from '../../skeleton/startup-check.ts';
 import type { StrandedRows } from '../../skeleton/stranded/rows.ts';
 import type { WalFollower } from '../../sync/retention.ts';
@@ -23,7 +22,6 @@ import { ClusterFencer } from '../fencing/fencer.ts';
 import { FormerPeers } from '../fencing/former-peers.ts';
 import { type KnownSecondary, listSecondaries } from '../known-secondaries.ts';
 import type { DrParts } from '../parts.ts';
-import { sealReportOf } from '../protocol/seal-report.ts';
 import type { Transition } from '../role.ts';
 import { maintainRoster } from '../roster.ts';
 import type { Peer, PrimaryRow } from '../rows.ts';
@@ -66,7 +64,19 @@ export class DrPrimaryRole {
     this.#witness = parts.witness.asPrimary(this.#scope, (epoch) =>
       this.#fencer.fence({ kind: 'epoch', epoch }, WITNESS_PEER),
     );
-    this.#server = this.#createServer();
+    this.#server = new DrServer({
+      ...parts,
+      row() {
+        const stored = parts.store.row();
+        // A demoted primary keeps its port for a moment.
+        return stored.mode === 'primary' ? stored : row;
+      },
+      identity: parts.self.identity(row.setId),
+      fencer: this.#fencer,
+      formerPeers: this.#formerPeers,
+      check: this.#check,
+      witness: this.#witness,
+    });
   }
 
   async start(): Promise<void> {
@@ -206,50 +216,5 @@ export class DrPrimaryRole {
   /** Holds requests until `asked` resolves, and until a fence that a response has caused is in place. */
   #hold(asked: Promise<void>): void {
     this.#check.holdUntil(asked.then(() => this.#fencer.idle()));
-  }
-
-  #createServer(): DrServer {
-    const { deps, self, guard, keys, observer, store } = this.#parts;
-    const { env, barrier, network, keyProofs } = deps;
-    const { clusterId, clusterName, instanceId, software, apiLevel } = self.identity(this.#row.setId);
-    const fencer = this.#fencer;
-    return new DrServer({
-      env,
-      barrier,
-      network,
-      row: () => {
-        const row = store.row();
-        // A demoted primary keeps its port for a moment.
-        return row.mode === 'primary' ? row : this.#row;
-      },
-      store,
-      copyState: this.#parts.copyState,
-      guard,
-      ask: (to) => this.#witness.pongRequest(to),
-      keys,
-      keyProofs,
-      sealReport: () => sealReportOf(deps.seal),
-      reportsDigest: observer.reportsDigest,
-      isStrict: () => isStrict(deps.seal),
-      clusterId,
-      clusterName,
-      instanceId,
-      software,
-      apiLevel,
-      self: () => self.addresses(),
-      fenced: () => fencer.isFenced(),
-      fence: (threat, from) => fencer.fence(threat, from),
-      fenceRaised: () => fencer.stored(),
-      successorSpoke: (hello) => fencer.noteSuccessor(hello),
-      successor: () => fencer.successor(),
-      answered: (id) => this.#check.answered(id),
-      joined: (clusterId) => this.#formerPeers.joined(clusterId),
-      alternate: this.#formerPeers.successorIdentity(),
-      connected: () => observer.secondaryConnected(),
-      // A full disk must not keep the old primary out. The failover report then keeps its lower bound.
-      greeted: (hello) => observer.secondaryGreeted(hello).catch(() => undefined),
-      recordEvent: (...event) => observer.event(...event),
-      rpc: observer.handleRpc,
-    });
   }
 }

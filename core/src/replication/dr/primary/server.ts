@@ -3,12 +3,14 @@
  * The server also renews the secondaries' certificates after a root key rotation, and looks for a successor: a cluster that was
  * promoted in this one's place.
  */
+
 import type { Signal } from '../../../base/env.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
 import { serverMaterial } from '../../link/enroll/certificates.ts';
 import { ClusterPort, type IncomingPeer, sendLast } from '../../skeleton/cluster-port.ts';
+import { isStrict } from '../../skeleton/own-seal.ts';
 import { CredentialIssuer } from '../../skeleton/renewal/issuer.ts';
 import { serveRootKeyRequest } from '../../skeleton/root-key/exchange.ts';
 import { Session } from '../../skeleton/session.ts';
@@ -19,10 +21,11 @@ import { type KnownSecondary, listSecondaries, REGISTRY } from '../known-seconda
 import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
+import { sealReportOf } from '../protocol/seal-report.ts';
 import { readRole } from '../role-store.ts';
-import type { PrimaryDeps } from './deps.ts';
 import { type Admitted, encryptedRootKey, mayFollowRootKey, secondaryByPin } from './enrolment.ts';
 import { Handshake } from './handshake.ts';
+import type { PrimaryParts } from './parts.ts';
 import type { SessionView } from './session-view.ts';
 import { WalSender } from './wal-sender.ts';
 
@@ -32,23 +35,24 @@ const ADDRESSES_PER_SIBLING = 2;
 export class DrServer {
   readonly sessions: SessionTable<WalSender, SessionView>;
   readonly port: ClusterPort<Frame>;
-  readonly #deps: PrimaryDeps;
+  readonly #parts: PrimaryParts;
   readonly #issuer: CredentialIssuer<KnownSecondary>;
   readonly #scope: Scope = createScope();
   readonly #files: FileServer;
 
-  constructor(deps: PrimaryDeps) {
-    this.#deps = deps;
+  constructor(parts: PrimaryParts) {
+    const { deps, fencer, store } = parts;
+    this.#parts = parts;
     this.sessions = new SessionTable(deps.env, 'a secondary');
     this.#files = new FileServer(deps.env, deps.barrier.ledger, this.#scope);
-    this.#issuer = new CredentialIssuer(deps, deps.row(), {
+    this.#issuer = new CredentialIssuer(deps, parts.row(), {
       registry: REGISTRY,
       async stored(tx) {
         const row = await readRole(tx);
-        return row.mode === 'primary' && !deps.fenced() ? row : undefined;
+        return row.mode === 'primary' && !fencer.isFenced() ? row : undefined;
       },
       store: (tx, certificates) =>
-        deps.store.amendIn(tx, 'primary', ({ formerSecondaries, ...row }) => ({
+        store.amendIn(tx, 'primary', ({ formerSecondaries, ...row }) => ({
           ...row,
           ...certificates,
           ...(formerSecondaries && {
@@ -61,13 +65,13 @@ export class DrServer {
       alpn: ALPN_DR,
       codec: DR_CODEC,
       certificates: () => this.#issuer.certificates,
-      alternate: deps.alternate,
+      alternate: parts.formerPeers.successorIdentity(),
       serve: (caller, signal) => this.#serve(caller, signal),
     });
   }
 
   start(): void {
-    const log = this.#deps.env.log.named('replication');
+    const { log } = this.#parts;
     void this.port.open();
     this.#issuer.start(this.#scope);
     this.#scope.run(
@@ -96,14 +100,15 @@ export class DrServer {
   }
 
   #seekSuccessor(signal: Signal): Promise<void> {
-    const { env, network, row, self, fenced } = this.#deps;
+    const { deps, row, self, fencer } = this.#parts;
+    const { env, network } = deps;
     return seekSuccessor(
       {
         env,
         network,
         material: () => serverMaterial(this.#issuer.certificates),
-        addresses: () => [...new Set([...self().clusterAddresses, ...(row().successorsAt ?? [])])],
-        open: async () => !fenced() && (await this.#couldBeReplaced()),
+        addresses: () => [...new Set([...self.addresses().clusterAddresses, ...(row().successorsAt ?? [])])],
+        open: async () => !fencer.isFenced() && (await this.#couldBeReplaced()),
         accept: (connection) => this.port.accept(connection),
       },
       signal,
@@ -112,25 +117,26 @@ export class DrServer {
 
   /** Whether a secondary could have been promoted. Only one that has used its activation token has the data for that. */
   async #couldBeReplaced(): Promise<boolean> {
-    const secondaries = [...(await this.#knownSecondaries()), ...(this.#deps.row().formerSecondaries ?? [])];
+    const secondaries = [...(await this.#knownSecondaries()), ...(this.#parts.row().formerSecondaries ?? [])];
     return secondaries.some(({ usedBy }) => usedBy !== undefined);
   }
 
   async #serve(caller: IncomingPeer<Frame>, signal: Signal): Promise<void> {
-    const { env, barrier } = this.#deps;
+    const { env, barrier } = this.#parts.deps;
     const { channel, first, pin } = caller;
     if (first?.kind === 'renewal') return sendLast(channel, await this.#issuer.answer(first, pin, signal));
     const isConnectedElsewhere = (hello: Hello) => this.sessions.elsewhere(hello) !== undefined;
-    const admitted = await new Handshake(this.#deps, { ...caller, isConnectedElsewhere }).run(signal);
+    const admitted = await new Handshake(this.#parts, { ...caller, isConnectedElsewhere }).run(signal);
     if (admitted === undefined) return;
     const { id } = admitted.secondary;
     const sender = this.#senderOf(new Session(env, channel, 'secondary', signal), admitted);
     await this.sessions.serve(sender, async () => (await secondaryByPin(barrier, pin))?.id === id);
-    this.#deps.guard.wake();
+    this.#parts.guard.wake();
   }
 
   #senderOf(session: Session<Frame>, admitted: Admitted): WalSender {
-    const { env, barrier, guard, keys, keyProofs, sealReport, isStrict, self, successor } = this.#deps;
+    const { deps, guard, keys, self, fencer, witness, observer } = this.#parts;
+    const { env, barrier, keyProofs } = deps;
     const { id } = admitted.secondary;
     return new WalSender({
       env,
@@ -138,27 +144,25 @@ export class DrServer {
       session,
       hello: admitted.hello,
       files: this.#files.connect(id),
-      ask: this.#deps.ask,
+      ask: (to) => witness.pongRequest(to),
       mode: () => guard.mode(id),
       // A grant of the write lease outlives its connection.
       leaseAsked: this.sessions.view(id)?.leaseAsked,
       keyProofs,
-      sealReport,
-      reportsDigest: this.#deps.reportsDigest,
-      isStrict,
-      connected: this.#deps.connected,
+      sealReport: () => sealReportOf(deps.seal),
+      reportsDigest: observer.reportsDigest,
+      isStrict: () => isStrict(deps.seal),
+      connected: observer.secondaryConnected,
       confirmed() {
         guard.wake();
         keys.wake();
       },
-      self,
+      self: () => self.addresses(),
       successorsAt: () => this.#siblingAddresses(id),
-      successor,
-      encryptedRootKey: (publicKey) => encryptedRootKey(this.#deps, admitted, publicKey),
+      successor: () => fencer.successor(),
+      encryptedRootKey: (publicKey) => encryptedRootKey(deps, admitted, publicKey),
       answerRootKey: (request) =>
-        serveRootKeyRequest(env.crypto, barrier, request, (key) =>
-          mayFollowRootKey(this.#deps, admitted, key),
-        ),
+        serveRootKeyRequest(env.crypto, barrier, request, (key) => mayFollowRootKey(deps, admitted, key)),
     });
   }
 
@@ -171,6 +175,6 @@ export class DrServer {
   }
 
   #knownSecondaries(): Promise<readonly KnownSecondary[]> {
-    return this.#deps.barrier.read(listSecondaries);
+    return this.#parts.deps.barrier.read(listSecondaries);
   }
 }

@@ -10,10 +10,18 @@ import type { FollowerContext } from './follower-context.ts';
 import type { PrimaryConnection } from './primary-connection.ts';
 
 export function adoptKeysOver(context: FollowerContext, connection: PrimaryConnection): KeyEntries['adopt'] {
-  const { link, tracker, keyring } = context;
-  const waitsFor = (id: string | undefined) => tracker.waitsForRootKey(id);
+  const { env, barrier, link, tracker, keyring, observer } = context;
+
   return (writes, commit) => {
-    const deps = { ...context, packageKey: link.current.packageKey, ask: connection.askRootKey, waitsFor };
+    const deps = {
+      env,
+      barrier,
+      seal: context.deps.seal,
+      recordEvent: observer.event,
+      packageKey: link.current.packageKey,
+      ask: connection.askRootKey,
+      waitsFor: (id: string | undefined) => tracker.waitsForRootKey(id),
+    };
     return withRootKeyOf(deps, writes, connection.signal, async (next) => {
       await commit(next?.rows ?? []);
       if (next !== undefined) await keyring.reload(next.rootKey);

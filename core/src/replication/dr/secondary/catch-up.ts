@@ -17,6 +17,7 @@ import type { StrandedSet } from '../../skeleton/stranded/set.ts';
 import type { SyncClient } from '../../sync/client.ts';
 import { findFork } from '../../sync/fork.ts';
 import { runSync } from '../../sync/merkle-sync.ts';
+import { checkSharesOver } from '../keys/lost-rekey.ts';
 import { type Dialled, DrRefusal } from '../protocol/dial.ts';
 import { saveStrandedEntries } from '../stranded/own-writes.ts';
 import { decideCatchUp } from './decide-catch-up.ts';
@@ -54,7 +55,7 @@ export async function catchUp(
   }
   let stranded: StrandedSet | undefined;
   if (plan.way === 'strand') {
-    await context.checkShares(context.link.current, primary);
+    await checkSharesOver(context, context.link.current, primary);
     stranded = await strand(context, primary, plan.limit, plan.limit);
   }
   // An interrupted sync saved what its primary lacked. This primary may be another one, and lack more.
@@ -92,7 +93,7 @@ async function loadKeyring({ barrier: { ledger }, keyring, adoptKeys }: CatchUpC
  * neither WAL reaches back far enough. Returns undefined if the primary has every entry.
  */
 async function strand(
-  { env, barrier, identity, log, kept }: FollowerContext,
+  { env, barrier, identity, log, stranded }: FollowerContext,
   primary: SyncClient,
   limit: number,
   assumedFork?: number,
@@ -103,7 +104,7 @@ async function strand(
   const facts = { setId: identity.setId, fork, assumed: assumedFork, now: env.clock.now() };
   const { set, before } = await saveStrandedEntries(barrier, facts);
   if (set !== before) {
-    kept(set, before);
+    stranded.add(set, before);
     logStranded(log, set);
   }
   return set;
@@ -119,7 +120,7 @@ async function sync(
   stranded: StrandedSet | undefined,
   signal: Signal,
 ): Promise<void> {
-  const { env, barrier, tracker, divergences, keyring, syncBytesPerSecond, quarantine, adoptKeys } = context;
+  const { env, barrier, deps, tracker, divergences, keyring, quarantine, adoptKeys } = context;
   const { ledger } = barrier;
   // A promotion after a crash must know this primary's last head.
   await context.saveContact();
@@ -131,8 +132,8 @@ async function sync(
       ledger,
       primary,
       progress: tracker.syncing(),
-      bytesPerSecond: syncBytesPerSecond,
-      disks: context.disks,
+      bytesPerSecond: deps.config.syncBytesPerSecond ?? 0,
+      disks: { ledger, raft: deps.raft },
       keyEntries: { keys: KEY_ENTRIES, adopt: adoptKeys },
       replaced: (entries) =>
         stranded?.complete === false

@@ -9,7 +9,7 @@ import type { Signal } from '../../../base/env.ts';
 import { RECONNECT_REFUSED_MS } from '../../../base/limits.ts';
 import { createScope, orAborted, type Scope } from '../../../base/scope.ts';
 import { Divergence } from '../../../storage/ledger/ledger.ts';
-import { retiredLinks } from '../../link/primary-link.ts';
+import { retiredLinks, withRenewalOf } from '../../link/primary-link.ts';
 import { Follower } from '../../skeleton/follower.ts';
 import type { RetryDecision } from '../../skeleton/reconnect.ts';
 import { CredentialRenewer } from '../../skeleton/renewal/renewer.ts';
@@ -37,19 +37,21 @@ export class DrFollower extends Follower<WalReceiver> {
   /** The address of the latest session. */
   #address: string | undefined;
 
-  constructor({ link, saveLink, ...deps }: FollowerDeps) {
+  constructor(link: Link, parts: FollowerDeps) {
+    const { deps, store, identity } = parts;
     super(deps.env, 'not connected to the primary');
     this.#context = {
-      ...deps,
-      log: deps.env.log.named('replication'),
-      link: new StoredLink(link, saveLink),
+      ...parts,
+      link: new StoredLink(link, (next) =>
+        store.amend('secondary', (stored) => ({ ...stored, link: withRenewalOf(next, stored.link) })),
+      ),
       keyring: new KeyringReloader(deps.barrier),
       redial: new Redial(deps.env, deps.network),
       divergences: new Divergences(),
     };
     this.#renewer = new CredentialRenewer(deps, {
       alpn: ALPN_DR,
-      instanceId: deps.identity.instanceId,
+      instanceId: identity.instanceId,
       link: () => this.#context.link.current,
       store: (change) => this.#context.link.renew(change),
       address: () => this.session && this.#address,
@@ -120,9 +122,9 @@ export class DrFollower extends Follower<WalReceiver> {
    * No data is accepted from it.
    */
   async #greetOlderPrimary(hello: Hello, signal: Signal): Promise<void> {
-    const { env, network, link } = this.#context;
+    const { env, deps, link } = this.#context;
     const greet = async (older: Link) =>
-      (await dialPrimary(env, network, older, hello, signal)).channel.close();
+      (await dialPrimary(env, deps.network, older, hello, signal)).channel.close();
     const greeted = await Promise.allSettled(retiredLinks(link.current).map(greet));
     if (greeted.some(({ status }) => status === 'fulfilled')) this.#renewer.forgotten();
   }

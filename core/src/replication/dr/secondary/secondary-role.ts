@@ -12,15 +12,12 @@ import { HEARTBEAT_MS, IDLE_SAVE_MS, RECONNECT_MS_MAX } from '../../../base/limi
 import { Refusal } from '../../../base/refusal.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
-import { withRenewalOf } from '../../link/primary-link.ts';
 import type { EntrySource } from '../../sync/intact-copies.ts';
 import { successorOf } from '../fencing/fence.ts';
 import { promotionOf, querySiblings } from '../fencing/siblings.ts';
 import { hasReachedEpoch } from '../fencing/threat.ts';
-import { checkSharesOver } from '../keys/lost-rekey.ts';
 import type { DrParts } from '../parts.ts';
 import type { ReportedSuccessor } from '../protocol/handshake.ts';
-import { sealReportOf } from '../protocol/seal-report.ts';
 import { CONTACT_KEY, type Contact, type Link, type SecondaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 import type { SecondarySide } from '../witness/secondary-side.ts';
@@ -168,35 +165,16 @@ export class DrSecondaryRole {
   }
 
   #createFollower(setId: string, link: Link): DrFollower {
-    const { deps, self, store, grantor, forwarding, stranded, copy } = this.#parts;
-    const { env, barrier, network, keyProofs } = deps;
-    return new DrFollower({
-      env,
-      barrier,
-      disks: { ledger: barrier.ledger, raft: deps.raft },
-      network,
-      keyProofs,
-      seal: deps.seal,
-      recordEvent: (...event) => this.#parts.observer.event(...event),
-      sealReport: () => sealReportOf(deps.seal),
-      siteBinaries: () => deps.siteBinaries?.(),
-      nodesLack: () => deps.versionGate?.().nodesLack() ?? [],
-      grantor,
-      witness: this.#witness,
-      link,
+    const { deps, self } = this.#parts;
+    return new DrFollower(link, {
+      ...this.#parts,
+      env: deps.env,
+      barrier: deps.barrier,
       identity: self.identity(setId),
       tracker: this.#tracker,
-      syncBytesPerSecond: deps.config.syncBytesPerSecond ?? 0,
-      saveLink: (next) =>
-        store.amend('secondary', (stored) => ({ ...stored, link: withRenewalOf(next, stored.link) })),
+      witness: this.#witness,
       saveContact: () => this.saveContact(),
-      // If that cannot be stored, a former primary keeps passing health checks after a switchover for the maximum time.
-      linked: () => void forwarding.linked().catch(() => undefined),
       succeeded: (by) => this.#notePromotion(by),
-      checkShares: (current, primary) => checkSharesOver(this.#parts, current, primary),
-      kept: (set, before) => stranded.add(set, before),
-      strandedRecords: () => stranded.records(),
-      isUnverified: () => copy.progress() !== undefined,
     });
   }
 

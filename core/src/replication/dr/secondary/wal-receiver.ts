@@ -21,6 +21,7 @@ import { type EntrySource, intactEntriesOf } from '../../sync/intact-copies.ts';
 import type { Dialled } from '../protocol/dial.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { GrantResult, Pong } from '../protocol/heartbeat.ts';
+import { sealReportOf } from '../protocol/seal-report.ts';
 import type { Records, Rotation } from '../protocol/stream.ts';
 import type { ReportedMode } from '../rows.ts';
 import { keyringOf } from '../stranded/own-writes.ts';
@@ -76,7 +77,7 @@ export class WalReceiver implements Receiver, FrameHandler {
       setId: context.identity.setId,
       cause: 'damage',
       keyring: (tx) => keyringOf(context.barrier, tx),
-      stranded: (set) => context.kept(set, undefined),
+      stranded: (set) => context.stranded.add(set, undefined),
     });
   }
 
@@ -89,7 +90,7 @@ export class WalReceiver implements Receiver, FrameHandler {
   }
 
   async run(): Promise<void> {
-    const { tracker, link, linked } = this.#context;
+    const { tracker, link, forwarding } = this.#context;
     const { welcome } = this.#dialled;
     try {
       tracker.connected({
@@ -99,7 +100,8 @@ export class WalReceiver implements Receiver, FrameHandler {
         primaryApiLevel: welcome.apiLevel,
       });
       this.#noteContact(welcome.head);
-      linked();
+      // If that cannot be stored, a former primary keeps passing health checks after a switchover for the maximum time.
+      void forwarding.linked().catch(() => undefined);
       this.#connection.start();
       await link.update(welcome, welcome);
       await catchUp(
@@ -117,7 +119,7 @@ export class WalReceiver implements Receiver, FrameHandler {
   }
 
   pingFacts(): PingFacts {
-    const { env, identity, tracker, strandedRecords, sealReport, nodesLack } = this.#context;
+    const { env, identity, tracker, deps, stranded, copy, witness } = this.#context;
     const { clockSkewMs, roundTripMs, fresh } = tracker.snapshot();
     const syncing = this.#ledger.repairing();
     return {
@@ -126,15 +128,15 @@ export class WalReceiver implements Receiver, FrameHandler {
       clockSkewMs,
       roundTripMs,
       canaryAgeMs: fresh === undefined ? 0 : Math.max(0, Math.round(env.clock.now() - fresh.primaryTime)),
-      strandedRecords: strandedRecords(),
+      strandedRecords: stranded.records(),
       apiAddress: identity.apiAddress,
       clusterAddresses: identity.clusterAddresses,
-      seal: sealReport(),
-      nodesLack: nodesLack(),
-      unverified: this.#context.isUnverified(),
+      seal: sealReportOf(deps.seal),
+      nodesLack: deps.versionGate?.().nodesLack() ?? [],
+      unverified: copy.progress() !== undefined,
       verifyRequest: this.#quarantine.verifyRequest,
-      failover: this.#context.witness.report(),
-      plugins: this.#context.siteBinaries(),
+      failover: witness.report(),
+      plugins: deps.siteBinaries?.(),
     };
   }
 
@@ -172,7 +174,7 @@ export class WalReceiver implements Receiver, FrameHandler {
 
   /** Handles a heartbeat reply, and resolves with whether this secondary grants the write lease. */
   async onPong(pong: Pong, roundTripMs: number): Promise<GrantResult> {
-    const { env, tracker, keyProofs, succeeded, link, grantor, witness } = this.#context;
+    const { env, tracker, deps, succeeded, link, grantor, witness } = this.#context;
     this.#connection.limitSilence(this.#context.redial.silenceMsMax(pong.failover?.settings));
     tracker.measured(roundTripMs, pong);
     this.#announced.add(pong.head.index, {
@@ -185,7 +187,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     this.#checkRoot(pong.head);
     tracker.sealReported(pong.seal);
     this.#settleQuarantine(pong);
-    if (pong.keyProof !== undefined) keyProofs?.note(pong.keyProof);
+    if (pong.keyProof !== undefined) deps.keyProofs?.note(pong.keyProof);
     if (pong.successor !== undefined) succeeded(pong.successor);
     await link.update(this.#dialled.welcome, pong);
     if (this.#primaryDemoted) return false;

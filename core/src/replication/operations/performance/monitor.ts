@@ -8,7 +8,7 @@ import { Jobs } from '../../../base/jobs.ts';
 import { paceOf } from '../../../base/pace.ts';
 import type { Response } from '../../../model/logical/request.ts';
 import { lackingMounts } from '../../../model/mounts/hidden.ts';
-import type { PromoteOptions } from '../../performance/commands/promote.ts';
+import { type PromoteOptions, promote } from '../../performance/commands/promote.ts';
 import type { Performance } from '../../performance/performance.ts';
 import type { OperationsDeps } from '../deps.ts';
 import { PUBLISH_INTERVAL_MS } from '../gauges.ts';
@@ -82,7 +82,7 @@ export class PerformanceMonitor {
    */
   async promote(options: PromoteOptions): Promise<Response> {
     const { checks } = await this.readiness();
-    const response = await this.#performance.promote(options);
+    const response = await promote(this.#performance.roles, options);
     const findings = checks
       .filter(({ name, state }) => state !== 'go' && !LOSS_CHECKS.includes(name))
       .map(({ name, subject, reason }) => `Readiness check ${name}${subject && ` ${subject}`}: ${reason}`);

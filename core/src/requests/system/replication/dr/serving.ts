@@ -6,7 +6,7 @@ import { checkListener, statusHandler } from '../status.ts';
 
 /** Reports which cluster of the replication set is the active primary. It also works on a sealed node. */
 export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
-  read: statusHandler((replication) => replication.whoServes()),
+  read: statusHandler((replication) => replication.locator.locate()),
 });
 
 /**
@@ -16,7 +16,7 @@ export const replicationDrServingRoute = systemRoute(sysReplicationDrServing, {
 export const replicationDrServingClusterRoute = systemRoute(sysReplicationDrServingCluster, {
   async read(context) {
     await checkListener(context);
-    const self = await context.core.replication.observeOwnCluster();
+    const self = await context.core.replication.locator.observeOwnCluster();
     if (self?.cluster_id !== context.fields.cluster_id) throw notFound();
     return {
       data: { state: self.state, epoch: self.epoch, set_id: context.core.replication.drSetId() ?? '' },

@@ -14,7 +14,7 @@ const read: SystemHandler<typeof sysReplicationDrTopology> = async (context) => 
   await checkListener(context);
   const { core, request, fields } = context;
   const probes = fields.health === true && (await hasValidToken(core, request));
-  const [known, nodes] = await Promise.all([core.replication.topology(), ownNodes(core)]);
+  const [known, nodes] = await Promise.all([core.replication.locator.topology(), ownNodes(core)]);
   const clusters = known.map((cluster) => (cluster.this_cluster ? { ...cluster, nodes } : cluster));
   return {
     data: {
@@ -31,7 +31,10 @@ async function withHealth(core: Core, cluster: TopologyCluster): Promise<Topolog
         cluster.api_address,
         cluster.nodes.map(({ address }) => address),
       );
-  return { ...cluster, health: await Promise.all(addresses.map(core.replication.nodeHealth)) };
+  return {
+    ...cluster,
+    health: await Promise.all(addresses.map((one) => core.replication.locator.nodeHealth(one))),
+  };
 }
 
 /**

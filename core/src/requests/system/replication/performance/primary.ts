@@ -1,4 +1,5 @@
 /** The commands and paths filters of a performance primary. */
+
 import {
   sysReplicationPerformancePrimaryDemote,
   sysReplicationPerformancePrimaryDisable,
@@ -13,6 +14,13 @@ import {
   sysReplicationPerformancePrimarySecondaryToken,
 } from '@holdfast/api/endpoints/sys-replication-performance';
 import { heldMounts, intersection } from '../../../../model/mounts/mount-set.ts';
+import { disable } from '../../../../replication/performance/commands/disable.ts';
+import {
+  demote,
+  enablePrimary,
+  revokeSecondary,
+  secondaryToken,
+} from '../../../../replication/performance/commands/primary.ts';
 import { dynamicFilter, mountsFor } from '../../../../replication/performance/filters/filters.ts';
 import { SECONDARIES } from '../../../../replication/performance/rows.ts';
 import { systemRoute, systemRoutes } from '../../../kernel/core.ts';
@@ -24,10 +32,10 @@ import { checkFilterRequest, filterHandlers, listFilters } from './filter-handle
 
 export const performancePrimaryRoutes = [
   ...systemRoutes(sysReplicationPerformancePrimaryDemote, {
-    update: ({ core }) => core.replication.performance.demote(),
+    update: ({ core }) => demote(core.replication.performance.roles),
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryDisable, {
-    update: ({ core }) => core.replication.performance.disable('primary'),
+    update: ({ core }) => disable(core.replication.performance.roles, 'primary'),
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryDynamicFilter, {
     async read({ core, tx, fields }) {
@@ -37,11 +45,12 @@ export const performancePrimaryRoutes = [
     },
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryEnable, {
-    update: ({ core, fields }) => core.replication.performance.enablePrimary(fields.primary_cluster_addr),
+    update: ({ core, fields }) =>
+      enablePrimary(core.replication.performance.roles, fields.primary_cluster_addr),
   }),
   systemRoute(sysReplicationPerformancePrimaryRejoinToken, {
     update: (context) =>
-      context.core.replication.performance.secondaryToken(context.tx, {
+      secondaryToken(context.core.replication.performance.roles, context.tx, {
         ...tokenOptions(context),
         isRejoin: true,
       }),
@@ -51,18 +60,18 @@ export const performancePrimaryRoutes = [
       const { guard, performance } = core.replication;
       const known = await core.store.read((read) => SECONDARIES.list(read));
       if (!known.some((one) => one.id === id && one.usedBy !== undefined))
-        return performance.revokeSecondary(tx, id);
+        return revokeSecondary(performance.roles, tx, id);
       // The revocation commits first, or the secondary would get the next root key too.
       const demands = [demandOfMount(core, SYSTEM_MOUNT)];
       await guard.admit(demands);
-      const response = await core.store.transact((own) => performance.revokeSecondary(own, id));
+      const response = await core.store.transact((own) => revokeSecondary(performance.roles, own, id));
       await guard.confirm(demands);
       return { ...response, warnings: [...(response.warnings ?? []), ...(await retireRootKey(core))] };
     },
   }),
   ...systemRoutes(sysReplicationPerformancePrimarySecondaryToken, {
     update: (context) =>
-      context.core.replication.performance.secondaryToken(context.tx, tokenOptions(context)),
+      secondaryToken(context.core.replication.performance.roles, context.tx, tokenOptions(context)),
   }),
   ...systemRoutes(sysReplicationPerformancePrimaryMountFilters, { list: listFilters }),
   ...systemRoutes(

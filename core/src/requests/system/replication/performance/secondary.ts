@@ -1,4 +1,5 @@
 /** The commands of a performance secondary. */
+
 import {
   sysReplicationPerformanceSecondaryDisable,
   sysReplicationPerformanceSecondaryDynamicFilter,
@@ -9,7 +10,13 @@ import {
 } from '@holdfast/api/endpoints/sys-replication-performance';
 import { badRequest } from '../../../../base/refusal.ts';
 import { heldMounts } from '../../../../model/mounts/mount-set.ts';
-import { requireSecondary } from '../../../../replication/performance/commands/secondary.ts';
+import { disable } from '../../../../replication/performance/commands/disable.ts';
+import {
+  enableSecondary,
+  generatePublicKey,
+  requireSecondary,
+  updatePrimary,
+} from '../../../../replication/performance/commands/secondary.ts';
 import { dynamicFilter } from '../../../../replication/performance/filters/filters.ts';
 import { PERFORMANCE_TEXT } from '../../../../replication/performance/texts.ts';
 import { systemRoutes } from '../../../kernel/core.ts';
@@ -17,7 +24,7 @@ import { connectOptions } from '../connect-options.ts';
 
 export const performanceSecondaryRoutes = [
   ...systemRoutes(sysReplicationPerformanceSecondaryDisable, {
-    update: ({ core }) => core.replication.performance.disable('secondary'),
+    update: ({ core }) => disable(core.replication.performance.roles, 'secondary'),
   }),
   ...systemRoutes(sysReplicationPerformanceSecondaryDynamicFilter, {
     async read({ core, tx, fields }) {
@@ -28,10 +35,10 @@ export const performanceSecondaryRoutes = [
   }),
   ...systemRoutes(sysReplicationPerformanceSecondaryEnable, {
     update: ({ core, fields }) =>
-      core.replication.performance.enableSecondary(connectOptions(fields, fields.token)),
+      enableSecondary(core.replication.performance.roles, connectOptions(fields, fields.token)),
   }),
   ...systemRoutes(sysReplicationPerformanceSecondaryGeneratePublicKey, {
-    update: ({ core }) => core.replication.performance.generatePublicKey(),
+    update: ({ core }) => generatePublicKey(core.replication.performance.roles),
   }),
   ...systemRoutes(sysReplicationPerformanceSecondaryPromote, {
     update: ({ core, fields }) =>
@@ -42,7 +49,7 @@ export const performanceSecondaryRoutes = [
   }),
   ...systemRoutes(sysReplicationPerformanceSecondaryUpdatePrimary, {
     update: ({ core, fields }) =>
-      core.replication.performance.updatePrimary({
+      updatePrimary(core.replication.performance.roles, {
         ...connectOptions(fields, fields.token),
         addresses: fields.update_primary_addrs,
       }),

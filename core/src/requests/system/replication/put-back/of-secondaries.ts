@@ -6,6 +6,7 @@
 
 import { namedRows, type PutBack, REVOKES, versionsOf } from '../../../../model/logical/lost-writes.ts';
 import { isSameEnrolment } from '../../../../replication/link/enroll/registry.ts';
+import { revokeSecondary } from '../../../../replication/performance/commands/primary.ts';
 import {
   type KnownSecondary,
   ROLE_KEY,
@@ -33,7 +34,7 @@ export function revokedSecondaries({ replication }: Core): PutBack {
         action: 'delete',
         name: here.id,
         state: untouched ? 'ready' : 'conflict',
-        apply: async () => void (await replication.performance.revokeSecondary(tx, here.id)),
+        apply: async () => void (await revokeSecondary(replication.performance.roles, tx, here.id)),
       };
     },
     restrictions: async () => [REVOKES],
