@@ -7,7 +7,6 @@ import type { DrStatus } from '@holdfast/api/dr-status';
 import type { Readiness } from '@holdfast/api/failover';
 import type { SourceDetails, SourceKeyProgress } from '@holdfast/api/warm-standby';
 import type { Bytes } from '../base/bytes.ts';
-import type { Memory } from '../base/memory.ts';
 import type { Caller } from '../model/logical/context.ts';
 import type { Response } from '../model/logical/request.ts';
 import type { Tx } from '../storage/barrier/store.ts';
@@ -146,10 +145,7 @@ export interface ReplicationControl {
     token: string | undefined,
     path: string,
     body: Readonly<Record<string, unknown>>,
-    asked?: Pick<DrRequest, 'question' | 'sudo' | 'remoteAddress'> & {
-      /** Caches the token's compiled policies. */
-      readonly memory?: Memory;
-    },
+    asked?: Omit<DrRequest, 'token' | 'path' | 'body'>,
   ): Promise<Caller | 'operation-token'>;
   /** Whether a hardened listener shows the status to this token. The node must be unsealed. */
   mayReadStatus(caller: StatusCaller): Promise<boolean>;

@@ -2,7 +2,9 @@
  * Which kinds of token may run a DR operation, by the role of this cluster. The mode `bootstrapping` is a new secondary during
  * its initial sync. operation-token.ts checks the token itself.
  */
+
 import { pastedText } from '@holdfast/api/text';
+import { Memory } from '../../base/memory.ts';
 import { badRequest, permissionDenied } from '../../base/refusal.ts';
 import type { Caller } from '../../model/logical/context.ts';
 import type { AccessRequest } from '../../model/policy/acl.ts';
@@ -22,12 +24,14 @@ export type DrRequest = {
   readonly question?: AccessRequest;
   readonly sudo?: boolean;
   readonly remoteAddress?: string;
+  /** Caches the token's compiled policies. */
+  readonly memory?: Memory;
 };
 
 /** Authorizes a DR operation, and returns its caller. `isFollowing` says whether this secondary is connected to its primary. */
 export async function authorizeDrRequest(
   { deps, state }: DrContext,
-  { token, path, body, question, sudo = false, remoteAddress = '' }: DrRequest,
+  { token, path, body, question, sudo = false, remoteAddress = '', memory = new Memory() }: DrRequest,
   isFollowing: () => boolean,
 ): Promise<Caller | 'operation-token'> {
   const { mode } = state.row();
@@ -54,5 +58,6 @@ export async function authorizeDrRequest(
     repeats,
     sudo,
     remoteAddress,
+    memory,
   });
 }

@@ -9,7 +9,7 @@ import { equalConstantTime, fromHex, toHex, utf8 } from '../../base/bytes.ts';
 import { inRanges } from '../../base/cidr.ts';
 import type { Env } from '../../base/env.ts';
 import { TOKEN_TEXT_BYTES_MAX } from '../../base/limits.ts';
-import { Memory } from '../../base/memory.ts';
+import type { Memory } from '../../base/memory.ts';
 import { badRequest, invalidToken, permissionDenied, Refusal } from '../../base/refusal.ts';
 import { callerOf } from '../../model/logical/caller.ts';
 import type { Caller } from '../../model/logical/context.ts';
@@ -100,7 +100,7 @@ export async function authorizeDrOperation(
     readonly repeats?: boolean;
     /** '' when unknown. */
     readonly remoteAddress: string;
-    readonly memory?: Memory;
+    readonly memory: Memory;
   },
 ): Promise<Caller | 'operation-token'> {
   const { token, question } = request;
@@ -121,7 +121,7 @@ export async function authorizeDrOperation(
     // A parent may have been revoked on the primary after the last WAL entry that was replicated.
     const hasParent = !request.serviceTokens && batch && entry.parent !== '';
     if (hasParent) throw permissionDenied();
-    const caller = await callerOf(tx, request.memory ?? new Memory(), entry, token, env);
+    const caller = await callerOf(tx, request.memory, entry, token, env);
     // No DR operation wraps its response.
     if (!isGranted(caller.acl, { ...question, wrapTtlMs: undefined }, request.sudo)) throw permissionDenied();
     return caller;
