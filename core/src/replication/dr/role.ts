@@ -52,6 +52,8 @@ type Allowed = {
 export type Refused = { readonly status: number; readonly text: string; readonly forcible?: Allowed };
 export type Decision = Allowed | Refused;
 
+type Row = { readonly [role in Role]: Decision };
+
 const no = (text: string, status = 400): Refused => ({ status, text });
 const ok = (
   to: Role,
@@ -78,70 +80,57 @@ const LEFT = ok('disabled', 'keep', 'none', 'next');
 /** Another cluster has replaced it, and a second writable cluster must not be created by accident. */
 const LEFT_BY_FORCE: Refused = { ...no(TEXT.disableReplaced), forcible: LEFT };
 
-const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decision } } = {
+/** The row of a command that every role allows, and that changes none. */
+const SAME_ROLE: Row = {
+  disabled: ok('disabled'),
+  primary: ok('primary'),
+  fenced: ok('fenced'),
+  secondary: ok('secondary'),
+  syncing: ok('syncing'),
+  idle: ok('idle'),
+  replaced: ok('replaced'),
+  bootstrapping: ok('bootstrapping'),
+  'warm-standby': ok('warm-standby'),
+};
+
+const onAnySecondary = (decision: Decision) => ({
+  secondary: decision,
+  syncing: decision,
+  idle: decision,
+  replaced: decision,
+  'warm-standby': decision,
+});
+
+/** The row of the commands with which a primary manages its secondaries. */
+const ON_PRIMARY: Row = {
+  disabled: NOT_PRIMARY,
+  primary: ok('primary'),
+  fenced: FENCED,
+  ...onAnySecondary(CLOSED),
+  bootstrapping: BOOTSTRAPPING,
+};
+
+const TABLE: { readonly [command in Command]: Row } = {
   'enable-primary': {
     disabled: ok('primary', 'keep', 'new'),
     primary: no(TEXT.alreadyPrimary),
     fenced: no(TEXT.alreadyPrimary),
-    secondary: no(TEXT.usePromote),
-    syncing: no(TEXT.usePromote),
-    idle: no(TEXT.usePromote),
-    replaced: no(TEXT.usePromote),
+    ...onAnySecondary(no(TEXT.usePromote)),
     bootstrapping: BOOTSTRAPPING,
-    'warm-standby': no(TEXT.usePromote),
   },
-  'secondary-token': {
-    disabled: NOT_PRIMARY,
-    primary: ok('primary'),
-    fenced: FENCED,
-    secondary: CLOSED,
-    syncing: CLOSED,
-    idle: CLOSED,
-    replaced: CLOSED,
-    bootstrapping: BOOTSTRAPPING,
-    'warm-standby': CLOSED,
-  },
-  'revoke-secondary': {
-    disabled: NOT_PRIMARY,
-    primary: ok('primary'),
-    fenced: FENCED,
-    secondary: CLOSED,
-    syncing: CLOSED,
-    idle: CLOSED,
-    replaced: CLOSED,
-    bootstrapping: BOOTSTRAPPING,
-    'warm-standby': CLOSED,
-  },
-  demote: {
-    disabled: NOT_PRIMARY,
-    primary: ok('idle'),
-    fenced: ok('idle'),
-    secondary: CLOSED,
-    syncing: CLOSED,
-    idle: CLOSED,
-    replaced: CLOSED,
-    bootstrapping: BOOTSTRAPPING,
-    'warm-standby': CLOSED,
-  },
+  'secondary-token': ON_PRIMARY,
+  'revoke-secondary': ON_PRIMARY,
+  demote: { ...ON_PRIMARY, primary: ok('idle'), fenced: ok('idle') },
   'disable-primary': {
-    disabled: NOT_PRIMARY,
+    ...ON_PRIMARY,
     primary: ok('disabled', 'keep', 'none'),
     fenced: LEFT_BY_FORCE,
-    secondary: CLOSED,
-    syncing: CLOSED,
-    idle: CLOSED,
-    replaced: CLOSED,
     bootstrapping: ok('disabled', 'keep', 'none'),
-    'warm-standby': CLOSED,
   },
   'generate-public-key': {
-    disabled: ok('disabled'),
+    ...SAME_ROLE,
     primary: no(TEXT.publicKeyOnPrimary),
     fenced: no(TEXT.publicKeyOnPrimary),
-    secondary: ok('secondary'),
-    syncing: ok('syncing'),
-    idle: ok('idle'),
-    replaced: ok('replaced'),
     bootstrapping: BOOTSTRAPPING,
     'warm-standby': ONE_WAY,
   },
@@ -149,12 +138,8 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     disabled: ok('bootstrapping', 'replace', 'adopt'),
     primary: no(TEXT.demoteFirst),
     fenced: FENCED,
-    secondary: CLOSED,
-    syncing: CLOSED,
-    idle: CLOSED,
-    replaced: CLOSED,
+    ...onAnySecondary(CLOSED),
     bootstrapping: BOOTSTRAPPING,
-    'warm-standby': CLOSED,
   },
   promote: {
     disabled: NOT_SECONDARY,
@@ -189,61 +174,22 @@ const TABLE: { readonly [command in Command]: { readonly [role in Role]: Decisio
     bootstrapping: ok('disabled', 'keep', 'none'),
     'warm-standby': LEFT,
   },
-  recover: {
-    disabled: no(TEXT.notEnabled),
-    primary: ok('primary'),
-    fenced: FENCED,
-    secondary: ok('secondary'),
-    syncing: ok('syncing'),
-    idle: ok('idle'),
-    replaced: ok('replaced'),
-    bootstrapping: ok('bootstrapping'),
-    'warm-standby': ok('warm-standby'),
-  },
-  reindex: {
-    disabled: ok('disabled'),
-    primary: ok('primary'),
-    fenced: ok('fenced'),
-    secondary: ok('secondary'),
-    syncing: no(TEXT.reindexWhileSyncing),
-    idle: ok('idle'),
-    replaced: ok('replaced'),
-    bootstrapping: BOOTSTRAPPING,
-    'warm-standby': ok('warm-standby'),
-  },
-  'merkle-check': {
-    disabled: ok('disabled'),
-    primary: ok('primary'),
-    fenced: ok('fenced'),
-    secondary: ok('secondary'),
-    syncing: ok('syncing'),
-    idle: ok('idle'),
-    replaced: ok('replaced'),
-    bootstrapping: BOOTSTRAPPING,
-    'warm-standby': ok('warm-standby'),
-  },
+  recover: { ...SAME_ROLE, disabled: no(TEXT.notEnabled), fenced: FENCED },
+  reindex: { ...SAME_ROLE, syncing: no(TEXT.reindexWhileSyncing), bootstrapping: BOOTSTRAPPING },
+  'merkle-check': { ...SAME_ROLE, bootstrapping: BOOTSTRAPPING },
+  // Nobody can log in to a fenced cluster, so key holders need this token to demote it.
   'generate-operation-token': {
+    ...SAME_ROLE,
     disabled: NOT_SECONDARY,
     primary: NOT_SECONDARY,
-    // Nobody can log in to a fenced cluster, so key holders need this token to demote it.
-    fenced: ok('fenced'),
-    secondary: ok('secondary'),
-    syncing: ok('syncing'),
-    idle: ok('idle'),
-    replaced: ok('replaced'),
-    bootstrapping: no(TEXT.bootstrapping),
-    'warm-standby': ok('warm-standby'),
+    bootstrapping: BOOTSTRAPPING,
   },
   restore: {
     disabled: ok('disabled', 'replace'),
     primary: ok('primary', 'replace'),
     fenced: FENCED,
-    secondary: RESTORE_ELSEWHERE,
-    syncing: RESTORE_ELSEWHERE,
-    idle: RESTORE_ELSEWHERE,
-    replaced: RESTORE_ELSEWHERE,
+    ...onAnySecondary(RESTORE_ELSEWHERE),
     bootstrapping: BOOTSTRAPPING,
-    'warm-standby': RESTORE_ELSEWHERE,
   },
 };
 
