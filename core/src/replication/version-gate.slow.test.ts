@@ -152,7 +152,6 @@ test('a DR secondary does not follow a primary before 0.5.0, and names the way f
   const refusal = new RegExp(`the primary runs 0.4.0, .*${WAY_FORWARD}`);
   await world.until('it is refused', async () => refusal.test(JSON.stringify(await b.status())));
   assert.deepEqual([...received], ['hello']);
-  await world.close();
 });
 
 test('a performance primary and secondary each refuse a peer before 0.5.0, and name the way forward', async (t) => {
@@ -201,8 +200,7 @@ test('a DR secondary of 0.5.0, or of an unknown version, blocks only a later fea
   );
   await sites.settle(a.write('sys/namespaces/team'));
 
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.deepEqual(await blocked(), {});
   await sites.settle(startUsing(a, GATED));
   await reconnect();

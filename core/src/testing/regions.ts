@@ -29,6 +29,25 @@ export class Regions extends Sites {
     secondary.keys = { unseal: primary.keys.unseal, root };
   }
 
+  /** Returns a new performance secondary of `primary`. */
+  async addRegion(primary: Site, name: string): Promise<Site> {
+    const secondary = await this.add(name);
+    await this.join(primary, secondary);
+    return secondary;
+  }
+
+  /** Cuts the link of a performance secondary, once it has every shared write. */
+  async separate(primary: Site, secondary: Site): Promise<void> {
+    await this.inStep(primary, secondary);
+    this.network.cut(primary.address, secondary.address);
+  }
+
+  /** Heals that link, and waits until the secondary is in step. */
+  reunite(primary: Site, secondary: Site): Promise<void> {
+    this.network.heal(primary.address, secondary.address);
+    return this.inStep(primary, secondary);
+  }
+
   /** Points `secondary` at `primary` with a new activation token. */
   async follow(primary: Site, secondary: Site, id = secondary.name): Promise<void> {
     const token = await this.activationToken(primary, id);

@@ -155,6 +155,13 @@ export class Sites extends World {
     await this.inSync(primary, secondary);
   }
 
+  /** Returns a new DR secondary of `primary`. */
+  async addSecondary(primary: Site, name: string): Promise<Site> {
+    const secondary = await this.add(name);
+    await this.enable(primary, secondary);
+    return secondary;
+  }
+
   /** Waits until the secondary has everything, and a heartbeat has told both sides so. */
   async inSync(primary: Site, secondary: Site): Promise<void> {
     const root = ({ vault }: Site) => vault.core.barrier.ledger.head().root;
@@ -170,6 +177,18 @@ export class Sites extends World {
     await this.inSync(primary, secondary);
     this.network.cut(primary.address, secondary.address);
     await this.env.clock.advance(1);
+  }
+
+  /** Heals the link, and waits until the secondary has everything. */
+  reconnect(primary: Site, secondary: Site): Promise<void> {
+    this.network.heal(primary.address, secondary.address);
+    return this.inSync(primary, secondary);
+  }
+
+  /** Restarts `site`, over an earlier `image` of its disk if one is given, and unseals it. */
+  async reboot(site: Site, image?: VolumeDisk): Promise<void> {
+    await this.settle(site.restart(image));
+    await this.settle(site.write('sys/unseal', { key: site.keys.unseal }));
   }
 
   /** Makes `former` follow `primary` under a new id. */

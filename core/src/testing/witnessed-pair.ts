@@ -37,9 +37,6 @@ export async function witnessedPair(change: SettingsChange = {}, sites = new Sit
       witness.a.link = 'silent';
       sites.network.cut(a.address, b.address);
     },
-    async restart(site: Site, image?: Site['volume']) {
-      await sites.settle(site.restart(image));
-      await sites.settle(site.write('sys/unseal', { key: site.keys.unseal }));
-    },
+    restart: (site: Site, image?: Site['volume']) => sites.reboot(site, image),
   };
 }

@@ -1,17 +1,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Memory } from '../../base/memory.ts';
 import { invalidToken } from '../../base/refusal.ts';
 import { isRefusal } from '../../base/testing/refusal.ts';
 import { putPolicy } from '../../model/policy/policies.ts';
 import { sealBatch } from '../../model/tokens/batch.ts';
 import { createRootToken, createToken, ROOT_TOKEN } from '../../model/tokens/create.ts';
 import { lookupToken } from '../../model/tokens/lookup.ts';
-import { pairInSync, promote } from '../testing/pair.ts';
-import { type Cluster, World } from '../testing/world.ts';
+import { alone, pairInSync, promote } from '../testing/pair.ts';
+import type { Cluster } from '../testing/world.ts';
 
 const PROMOTE = 'sys/replication/dr/secondary/promote';
 
 const TTL_MS = 60_000;
+const denied = isRefusal(403, 'permission denied');
+
+const allow = ({ barrier }: Cluster, policy: string, path: string) =>
+  barrier.transact((tx) => putPolicy(tx, policy, `path "${path}" { capabilities = ["update"] }`));
+
+const serviceToken = ({ env, barrier }: Cluster, policy: string) =>
+  barrier.transact(async (tx) => {
+    const fields = { ...ROOT_TOKEN, policies: [policy], ttlMs: TTL_MS };
+    return (await createToken(tx, { env, cipher: barrier.cipher }, fields)).text;
+  });
 
 function batchToken(
   cluster: Cluster,
@@ -50,72 +61,56 @@ function batchToken(
 }
 
 test('the stored operation token authorises, by body or header; the body wins', async () => {
-  const { world, b } = await pairInSync();
+  const { b } = await pairInSync();
   const { replication } = b;
   await assert.rejects(
     replication.authorizeDrOperation(undefined, PROMOTE, {}),
     isRefusal(400, 'DR operation token was not provided'),
   );
-  await assert.rejects(
-    replication.authorizeDrOperation('x', PROMOTE, {}),
-    isRefusal(403, 'permission denied'),
-  );
+  await assert.rejects(replication.authorizeDrOperation('x', PROMOTE, {}), denied);
   await replication.storeOperationToken('hvs.right');
   assert.equal(await replication.authorizeDrOperation('hvs.right', PROMOTE, {}), 'operation-token');
   const body = { dr_operation_token: 'hvs.right' };
   assert.equal(await replication.authorizeDrOperation('hvs.wrong', PROMOTE, body), 'operation-token');
   await assert.rejects(
     replication.authorizeDrOperation('hvs.right', PROMOTE, { dr_operation_token: 'hvs.wrong' }),
-    isRefusal(403, 'permission denied'),
+    denied,
   );
   await replication.storeOperationToken('hvs.second');
-  await assert.rejects(
-    replication.authorizeDrOperation('hvs.right', PROMOTE, {}),
-    isRefusal(403, 'permission denied'),
-  );
+  await assert.rejects(replication.authorizeDrOperation('hvs.right', PROMOTE, {}), denied);
   await replication.deleteOperationToken();
-  await assert.rejects(
-    replication.authorizeDrOperation('hvs.second', PROMOTE, {}),
-    isRefusal(403, 'permission denied'),
-  );
-  await world.close();
+  await assert.rejects(replication.authorizeDrOperation('hvs.second', PROMOTE, {}), denied);
 });
 
 test('on a cluster that is not a DR secondary every token is refused alike', async () => {
-  const { world, a } = await pairInSync();
+  const { a } = await pairInSync();
   for (const token of [undefined, 'x']) {
     await assert.rejects(
       a.replication.authorizeDrOperation(token, PROMOTE, {}),
       isRefusal(400, 'Not a DR secondary.'),
     );
   }
-  await world.close();
 });
 
 test('a cluster that is about to become a secondary requires a token as on its other paths: 403 without', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   for (const token of [undefined, '']) {
     await assert.rejects(
       a.replication.authorizeDrOperation(token, 'sys/replication/dr/secondary/generate-public-key', {}),
-      isRefusal(403, 'permission denied'),
+      denied,
     );
   }
-  await world.close();
 });
 
 test('a batch token authorises exactly the paths of its policies, while it lives, and only as an orphan', async () => {
   const { world, a, b } = await pairInSync();
-  await a.barrier.transact((tx) =>
-    putPolicy(tx, 'failover', `path "${PROMOTE}" { capabilities = ["update"] }`),
-  );
+  await allow(a, 'failover', PROMOTE);
   const token = batchToken(a, 'failover', '');
   const child = batchToken(a, 'failover', 'someone');
   const unknown = batchToken(a, 'missing', '');
   await world.until('b has the policy', () => b.inSync(a));
   const caller = await b.replication.authorizeDrOperation(token, PROMOTE, {});
   assert.ok(caller !== 'operation-token' && caller.policies.includes('failover'));
-  const denied = isRefusal(403, 'permission denied');
   await assert.rejects(
     b.replication.authorizeDrOperation(token, 'sys/replication/dr/secondary/disable', {}),
     denied,
@@ -124,7 +119,6 @@ test('a batch token authorises exactly the paths of its policies, while it lives
   await assert.rejects(b.replication.authorizeDrOperation(unknown, PROMOTE, {}), denied);
   await world.env.clock.advance(TTL_MS);
   await assert.rejects(b.replication.authorizeDrOperation(token, PROMOTE, {}), invalidToken());
-  await world.close();
 });
 
 test('a live token of the primary authorises nothing on a secondary, whatever its policies, nor does its child batch token', async () => {
@@ -133,26 +127,28 @@ test('a live token of the primary authorises nothing on a secondary, whatever it
   const root = await a.barrier.transact((tx) => createRootToken(tx, deps));
   const entry = await a.barrier.read((tx) => lookupToken(tx, deps, root));
   assert.ok(entry);
-  await a.barrier.transact((tx) =>
-    putPolicy(tx, 'failover', `path "${PROMOTE}" { capabilities = ["update"] }`),
-  );
+  await allow(a, 'failover', PROMOTE);
   const child = batchToken(a, 'failover', entry.id);
   await world.until('b has them', () => b.inSync(a));
   for (const token of [root, child]) {
     assert.ok(await b.barrier.read((tx) => lookupToken(tx, deps, token)), 'it is good there, too');
-    await assert.rejects(
-      b.replication.authorizeDrOperation(token, PROMOTE, {}),
-      isRefusal(403, 'permission denied'),
-    );
+    await assert.rejects(b.replication.authorizeDrOperation(token, PROMOTE, {}), denied);
   }
-  await world.close();
+});
+
+test("the policies of a batch token are compiled into the node's cache", async (t) => {
+  const { world, a, b } = await pairInSync();
+  await allow(a, 'failover', PROMOTE);
+  await world.until('b has the policy', () => b.inSync(a));
+  const memory = new Memory();
+  const used = t.mock.method(memory, 'of');
+  await b.replication.authorizeDrOperation(batchToken(a, 'failover', ''), PROMOTE, {}, { memory });
+  assert.ok(used.mock.callCount() > 0);
 });
 
 test('a token that is bound to addresses authorises nothing from elsewhere', async () => {
   const { world, a, b } = await pairInSync();
-  await a.barrier.transact((tx) =>
-    putPolicy(tx, 'failover', `path "${PROMOTE}" { capabilities = ["update"] }`),
-  );
+  await allow(a, 'failover', PROMOTE);
   const token = batchToken(a, 'failover', '', ['192.0.2.0/24']);
   await world.until('b has the policy', () => b.inSync(a));
   const from = (remoteAddress?: string) =>
@@ -166,22 +162,17 @@ test('a token that is bound to addresses authorises nothing from elsewhere', asy
   for (const elsewhere of ['198.51.100.7', undefined]) {
     await assert.rejects(from(elsewhere), invalidToken());
   }
-  await world.close();
 });
 
 test("any token of the replication set whose policy allows it can generate a secondary's key pair", async () => {
   const { world, a, b } = await pairInSync();
   const path = 'sys/replication/dr/secondary/generate-public-key';
-  const deps = { env: a.env, cipher: a.barrier.cipher };
-  const make = (policies: readonly string[]) =>
-    a.barrier.transact(
-      async (tx) => (await createToken(tx, deps, { ...ROOT_TOKEN, policies, ttlMs: TTL_MS })).text,
-    );
+  const make = (policy: string) => serviceToken(a, policy);
   await a.barrier.transact(async (tx) => {
     await putPolicy(tx, 'operator', `path "${path}" { capabilities = ["update"] }`);
     await putPolicy(tx, 'reader', `path "${path}" { capabilities = ["read"] }`);
   });
-  const [root, operator, reader] = [await make(['root']), await make(['operator']), await make(['reader'])];
+  const [root, operator, reader] = [await make('root'), await make('operator'), await make('reader')];
   await world.until('b has them', () => b.inSync(a));
   await a.command((replication) => replication.demote());
   for (const cluster of [a, b]) {
@@ -190,10 +181,9 @@ test("any token of the replication set whose policy allows it can generate a sec
       assert.notEqual(caller, 'operation-token', cluster.name);
     }
     const ask = (token: string) => cluster.replication.authorizeDrOperation(token, path, {});
-    await assert.rejects(ask(reader), isRefusal(403, 'permission denied'));
+    await assert.rejects(ask(reader), denied);
     await assert.rejects(ask('hvs.unknown'), invalidToken());
   }
-  await world.close();
 });
 
 test('a batch token needs the operation and the sudo that the endpoint asks of other tokens', async () => {
@@ -212,23 +202,18 @@ test('a batch token needs the operation and the sudo that the endpoint asks of o
       {},
       { question: { operation, path: 'sys/seal', body: {}, wrapTtlMs: undefined }, sudo: true },
     );
-  const denied = isRefusal(403, 'permission denied');
   await assert.rejects(ask(plain, 'update'), denied);
   await assert.rejects(ask(sudo, 'read'), denied);
   assert.notEqual(await ask(sudo, 'update'), 'operation-token');
-  await world.close();
 });
 
 test('a fenced primary is demoted with its operation token, or with a token of its own whose policy allows it', async () => {
   const { world, a, b } = await pairInSync();
   const demote = 'sys/replication/dr/primary/demote';
   const deps = { env: a.env, cipher: a.barrier.cipher };
-  await a.barrier.transact((tx) => putPolicy(tx, 'leave', `path "${demote}" { capabilities = ["update"] }`));
-  const make = (policies: readonly string[]) =>
-    a.barrier.transact(
-      async (tx) => (await createToken(tx, deps, { ...ROOT_TOKEN, policies, ttlMs: TTL_MS })).text,
-    );
-  const [leaving, other] = [await make(['leave']), await make(['default'])];
+  await allow(a, 'leave', demote);
+  const make = (policy: string) => serviceToken(a, policy);
+  const [leaving, other] = [await make('leave'), await make('default')];
   const parent = await a.barrier.read((tx) => lookupToken(tx, deps, leaving));
   const child = batchToken(a, 'leave', parent?.id ?? '');
   await assert.rejects(
@@ -242,10 +227,7 @@ test('a fenced primary is demoted with its operation token, or with a token of i
   for (const token of [leaving, child]) {
     assert.notEqual(await a.replication.authorizeDrOperation(token, demote, {}), 'operation-token');
   }
-  await assert.rejects(
-    a.replication.authorizeDrOperation(other, demote, {}),
-    isRefusal(403, 'permission denied'),
-  );
+  await assert.rejects(a.replication.authorizeDrOperation(other, demote, {}), denied);
   await assert.rejects(a.replication.authorizeDrOperation('hvs.wrong', demote, {}), invalidToken());
   const root = await b.barrier.transact((tx) =>
     createRootToken(tx, { env: b.env, cipher: b.barrier.cipher }),
@@ -255,5 +237,4 @@ test('a fenced primary is demoted with its operation token, or with a token of i
     invalidToken(),
     'a knows no newer token',
   );
-  await world.close();
 });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Refusal } from '../../base/refusal.ts';
-import { pairInSync, promote } from '../testing/pair.ts';
-import { type Cluster, CONNECT } from '../testing/world.ts';
+import { activate, pairInSync, promote } from '../testing/pair.ts';
+import type { Cluster } from '../testing/world.ts';
 
 function stepsOf(cluster: Cluster, transition: string): readonly string[] {
   const prefix = `${transition}: `;
@@ -13,24 +13,22 @@ function stepsOf(cluster: Cluster, transition: string): readonly string[] {
 }
 
 test('a promotion stops the old role before its commit; a demotion and a bootstrap stop it afterwards', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await promote(b);
   assert.deepEqual(stepsOf(b, 'finish-bootstrap'), ['prepare', 'commit', 'stop', 'reopen', 'start']);
   assert.deepEqual(stepsOf(a, 'demote'), ['prepare', 'commit', 'stop', 'start']);
   assert.deepEqual(stepsOf(b, 'promote'), ['stop', 'prepare', 'commit', 'start']);
-  await world.close();
 });
 
 test('a role that cannot start after its commit is logged, and recover starts it', async (t) => {
-  const { world, b } = await pairInSync();
+  const { b } = await pairInSync();
   t.mock.method(b.replication.keys, 'begin', () => Promise.reject(new Error('read error')), { times: 1 });
   await promote(b);
   assert.ok(b.log.lines.some(({ message }) => message === 'promote: could not start the new role'));
   await assert.rejects(b.write('early', 'x'), Refusal);
   await b.command((replication) => replication.recover());
   await b.write('late', 'x');
-  await world.close();
 });
 
 test('a bootstrap whose swap fails keeps its staged data and tries again', async (t) => {
@@ -39,11 +37,10 @@ test('a bootstrap whose swap fails keeps its staged data and tries again', async
   const stage = t.mock.method(c.ledger, 'stage');
   t.mock.method(c.ledger, 'adopt', () => Promise.reject(new Refusal(503, 'not now')), { times: 1 });
   const token = await a.token('c');
-  await c.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(c, token);
   await world.until('c follows', () => c.inSync(a));
   assert.equal(stepsOf(c, 'finish-bootstrap').filter((step) => step === 'commit').length, 2);
   assert.equal(stage.mock.callCount(), 1);
-  await world.close();
 });
 
 test('a command that comes after the stop changes nothing', async () => {
@@ -55,5 +52,4 @@ test('a command that comes after the stop changes nothing', async () => {
   );
   await a.unseal(a.rootKey);
   assert.deepEqual((await a.status())['known_secondaries'], ['b']);
-  await world.close();
 });

@@ -55,8 +55,7 @@ test('a local mount or audit device hides the shared one that collides with it, 
   assert.equal(regions.accounts.accounts.size, 1, 'the lease of the local mount stays');
 
   await a.write('sys/quotas/rate-limit/same', { path: 'same/', rate: 1000 });
-  await regions.inStep(a, b);
-  regions.network.cut(a.address, b.address);
+  await regions.separate(a, b);
   const moved = await b.write('sys/remount', { from: 'same', to: 'mine' });
   assert.equal((await b.read(`sys/remount/status/${moved.text('data.migration_id')}`)).status, 200);
   assert.equal((await b.read('same/x')).at('data.value'), 'shared');

@@ -36,8 +36,7 @@ test('a rekey reaches a secondary and its DR secondary, whatever their seals, an
   regions.network.cut(a.address, b.address);
   assert.match((await rekey(regions, a)).text('warnings'), /do not have the new key shares yet: "b"\. Keep/);
   await reopen(regions, b, b.keys.unseal);
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   await regions.inSync(auto, d);
   await reopen(regions, b, a.keys.unseal);
   await reopen(regions, d, a.keys.unseal);

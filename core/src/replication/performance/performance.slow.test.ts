@@ -42,8 +42,7 @@ test('a secondary whose position has left the WAL catches up by differences', as
   await regions.env.clock.advance(5000);
   assert.ok(Number((await performanceStatus(b))('lag_seconds')) >= 5);
   const before = regions.network.bytesBetween(a.address, b.address);
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   assert.deepEqual([await get(b, 'old/1'), await get(b, 'old/2')], ['changed', undefined]);
   assert.equal(await root(b), await root(a));
   assert.ok(regions.network.bytesBetween(a.address, b.address) - before < 60_000);
@@ -54,10 +53,8 @@ test('a secondary that needs a damaged WAL entry catches up by differences', asy
   regions.network.cut(a.address, b.address);
   for (const name of ['one', 'two', 'three']) await put(a, name, name);
   damageRecord(a.disk, a.vault.core.barrier.ledger.head().index - 1);
-  await regions.settle(a.restart());
-  await regions.settle(a.write('sys/unseal', { key: a.keys.unseal }));
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reboot(a);
+  await regions.reunite(a, b);
   assert.equal(await get(b, 'two'), 'two');
 });
 

@@ -22,8 +22,7 @@ test('secondaries follow a restore on the primary by differences, and no revoked
     for (let n = 0; n < 50; n++) await put(primary, `bulk/${n}`, 'x'.repeat(8000));
     await put(primary, 'app', 'old');
   });
-  const gone = await regions.add('gone');
-  await regions.join(a, gone);
+  await regions.addRegion(a, 'gone');
   const snapshot = await snapshotOf(a.vault.core);
   await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'gone' });
   await regions.settle(a.write('sys/rotate/root'));

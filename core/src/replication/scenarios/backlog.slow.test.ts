@@ -70,11 +70,10 @@ test('both sides report the durable and the applied position, and the durable on
     synchronizations: 0,
   });
   assert.ok(await b.inSync(a));
-  await world.close();
 });
 
 test('a promotion applies the backlog first, and is refused while it cannot', async () => {
-  const { world, a, b, store, last } = await acknowledgedBacklog();
+  const { a, b, store, last } = await acknowledgedBacklog();
   await a.crash();
   await assert.rejects(promote(b, true), /stuck/);
   assert.match(
@@ -87,7 +86,6 @@ test('a promotion applies the backlog first, and is refused while it cannot', as
   assert.partialDeepStrictEqual(await b.status(), {
     last_promotion: { last_index: last, known_lost_records: 0 },
   });
-  await world.close();
 });
 
 test('after a power cut the backlog is applied while the secondary is still sealed', async () => {
@@ -100,16 +98,14 @@ test('after a power cut the backlog is applied while the secondary is still seal
   await b.boot();
   assert.deepEqual(b.ledger.head(), head);
   await b.unseal(b.rootKey);
-  await world.close();
 });
 
 test('a demotion counts a durable backlog, and the promotion after it loses nothing', async () => {
-  const { world, a, b, store } = await acknowledgedBacklog();
+  const { a, b, store } = await acknowledgedBacklog();
   store.isStuck = false;
   await a.command((replication) => replication.demote());
   await promote(b);
   assert.partialDeepStrictEqual(await b.status(), { last_promotion: { planned: true } });
-  await world.close();
 });
 
 test('a backlog is acknowledged before it is applied', async () => {
@@ -129,5 +125,4 @@ test('a backlog is acknowledged before it is applied', async () => {
   await world.until('an ack arrives', () => acks.length > 0);
   const frame = { kind: 'ack', index: last, unapplied: MISSED };
   assert.deepEqual(acks, [{ frame, applied: last - MISSED }]);
-  await world.close();
 });

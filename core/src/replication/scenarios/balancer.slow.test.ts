@@ -1,8 +1,8 @@
 /** Tests a load balancer in front of the cluster port: `primary_cluster_addr` names it, and it routes to the current primary. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Pair, updatePrimary } from '../testing/pair.ts';
-import { type Cluster, type ClusterOptions, CONNECT, World } from '../testing/world.ts';
+import { activate, alone, type Pair, updatePrimary } from '../testing/pair.ts';
+import type { Cluster, ClusterOptions, World } from '../testing/world.ts';
 
 const BALANCER = 'balancer.test:8201';
 
@@ -20,14 +20,13 @@ async function knownPrimary(secondary: Cluster): Promise<unknown> {
 }
 
 async function pairBehindBalancer(options: ClusterOptions = {}): Promise<Pair> {
-  const world = new World();
-  const a = await world.cluster('a', options);
+  const { world, a } = await alone(options);
   const b = await world.cluster('b', options);
   world.network.balance(BALANCER, a.address);
   await a.write('seed', 'v');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: BALANCER }));
   const token = await a.token('b');
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(b, token);
   const known = options.advertised === undefined ? addresses(a) : [`https://${BALANCER}`];
   assert.deepEqual(await knownPrimary(b), known, 'in the first answer');
   b.rootKey = a.rootKey;
@@ -42,7 +41,6 @@ test('an old primary behind a balancer is fenced before it acknowledges anything
   await world.env.clock.advance(20_000);
   await a.restart();
   assert.equal(a.replication.fenced(), true, 'already when its start is over');
-  await world.close();
 });
 
 test("an old primary that others know only by the balancer's address looks for its successor there", async () => {
@@ -52,7 +50,6 @@ test("an old primary that others know only by the balancer's address looks for i
   await a.restart();
   assert.equal(a.replication.fenced(), true, 'already when its start is over');
   assert.equal(b.replication.fenced(), false);
-  await world.close();
 });
 
 test('a balancer without a target does not prevent the fencing of an old primary', async () => {
@@ -63,7 +60,6 @@ test('a balancer without a target does not prevent the fencing of an old primary
   await world.env.clock.advance(20_000);
   await a.restart();
   assert.equal(a.replication.fenced(), true, 'already when its start is over');
-  await world.close();
 });
 
 test('after a failover and failback behind a balancer, the other cluster is the one that is fenced', async () => {
@@ -80,7 +76,6 @@ test('after a failover and failback behind a balancer, the other cluster is the 
   await b.restart();
   assert.equal(b.replication.fenced(), true);
   assert.equal(a.replication.fenced(), false);
-  await world.close();
 });
 
 test('a secondary follows its primary when the balancer routes elsewhere', async () => {
@@ -89,5 +84,4 @@ test('a secondary follows its primary when the balancer routes elsewhere', async
   world.network.reset(a.address, b.address);
   await a.write('more', 'v');
   await world.until('b is in sync', () => b.inSync(a));
-  await world.close();
 });

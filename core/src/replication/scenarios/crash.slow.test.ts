@@ -4,8 +4,16 @@ import { test } from 'node:test';
 import { putJson } from '../../storage/barrier/json-entry.ts';
 import { CONTACT_KEY, type Contact } from '../dr/rows.ts';
 import { Fuse } from '../testing/faulty-engine.ts';
-import { follow, pairInSync, promote, updatePrimary } from '../testing/pair.ts';
-import { type Cluster, CONNECT, World } from '../testing/world.ts';
+import {
+  activate,
+  alone,
+  follow,
+  healAndFence,
+  pairInSync,
+  promote,
+  updatePrimary,
+} from '../testing/pair.ts';
+import type { Cluster } from '../testing/world.ts';
 
 /** Runs `story` with the power cut at commit 1, 2, 3 … until it completes without a cut. */
 async function atEveryCommit(
@@ -40,17 +48,14 @@ function leftOfSync({ ledger }: Cluster) {
 
 test('enable as a secondary, cut at every commit: either the old or the new data is complete', async () => {
   const cuts = await atEveryCommit(async (fuse, at, durable) => {
-    const world = new World();
-    const a = await world.cluster('a');
+    const { world, a } = await alone();
     for (let i = 0; i < 10; i++) await a.write(`of-a/${i}`, 'x');
     await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
     const b = await world.cluster('b', { engine: (disk) => fuse.engine(disk) });
     await b.write('of-b', 'mine');
     const token = await a.token('b');
     fuse.arm(at, durable);
-    await b
-      .command((replication) => replication.enableSecondary({ ...CONNECT, token }))
-      .catch(() => undefined);
+    await activate(b, token).catch(() => undefined);
     await world.until('it is over', async () => fuse.blown || (await b.inSync(a).catch(() => false)));
     await powerCycle(b, fuse, [b.rootKey, a.rootKey]);
     if (b.replication.drMode() === 'disabled') {
@@ -135,8 +140,7 @@ test('a rejoin with a stranded set, cut at every commit: nothing of the set is e
     await a.remove('seed/5');
     await promote(b);
     await b.write('on-b', 'x');
-    world.network.heal(a.address, b.address);
-    await world.until('a is fenced', () => a.replication.fenced());
+    await healAndFence(a, b);
     await world.until('a left its active role', () => a.changes.includes('fenced'));
     await a.command((replication) => replication.demote());
     fuse.arm(at, durable);
@@ -217,7 +221,6 @@ test('a Merkle sync leaves the data promotable between its connections, and fetc
   await world.until('b is in sync', async () => (await b.inSync(a)) && (await leftOfSync(b)).length === 0);
   assert.ok(resumed - sent > 100_000 * kept);
   assert.ok(world.network.bytesBetween(a.address, b.address) - resumed < 100_000 * (21 - kept));
-  await world.close();
 });
 
 test('with force the partial sync of an earlier release is promoted, and the response says so', async () => {
@@ -248,5 +251,4 @@ test('with force the partial sync of an earlier release is promoted, and the res
     announced.index,
     'no index that was announced is used for another record',
   );
-  await world.close();
 });

@@ -40,8 +40,7 @@ async function pair(layout: Layout) {
 
 /** Restarts the site, which empties its cache. */
 async function restart(sites: Sites, site: Site): Promise<void> {
-  await sites.settle(site.restart());
-  await sites.settle(site.write('sys/unseal', { key: site.keys.unseal }));
+  await sites.reboot(site);
   await sites.settle(site.read('sys/mounts'));
 }
 
@@ -89,8 +88,7 @@ for (const layout of LAYOUTS) {
     );
     assert.match((await a.write('sys/replication/merkle-check')).text('data.damaged_entries'), /\/victim$/);
     // The secondary is behind the retained WAL, so it must supply its copy before it can sync.
-    sites.network.heal(a.address, b.address);
-    await sites.inSync(a, b);
+    await sites.reconnect(a, b);
     assert.equal(await secret(a, 'victim'), 'victim');
   });
 
@@ -137,8 +135,7 @@ for (const layout of LAYOUTS) {
       await sites.until('it has ended', async () => (await a.status('reindex_in_progress')) === undefined);
       if (wal === 'trimmed') await trim(a);
       await restart(sites, a);
-      sites.network.heal(a.address, b.address);
-      await sites.inSync(a, b);
+      await sites.reconnect(a, b);
       await sites.env.clock.advance(15_000);
       assert.equal(await b.status('stranded_sets'), 1);
       await putBack(sites, a, (await stranded(b))[0]?.id, 's/victim');
@@ -268,8 +265,7 @@ for (const part of ['versions/app/1', 'metadata/app']) {
     await sites.settle(a.write(REINDEX, { force: true }));
     await repaired(sites, a);
     assert.notEqual((await a.read('kv/data/app')).status, 200);
-    sites.network.heal(a.address, b.address);
-    await sites.inSync(a, b);
+    await sites.reconnect(a, b);
     await sites.until('it is stranded', async () => (await stranded(b)).length === 1);
     await putBack(sites, a, (await stranded(b))[0]?.id, 'kv/data/app');
     assert.equal((await a.read('kv/data/app')).at('data.data.word'), 'kept');

@@ -16,9 +16,9 @@ import type { Link } from '../dr/rows.ts';
 import { loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
 import { addressesOf } from '../link/primary-link.ts';
 import { inPlaceOf } from '../testing/false-primary.ts';
-import { enable, follow, pairInSync, promote } from '../testing/pair.ts';
+import { activate, addSecondary, alone, enable, follow, pairInSync, promote } from '../testing/pair.ts';
 import { SlowDisk } from '../testing/slow-disk.ts';
-import { type Cluster, CONNECT, World } from '../testing/world.ts';
+import { type Cluster, CONNECT } from '../testing/world.ts';
 
 async function linkOf(cluster: Cluster): Promise<Link> {
   const row = await cluster.barrier.read(readRole);
@@ -28,6 +28,15 @@ async function linkOf(cluster: Cluster): Promise<Link> {
 
 const order = (cluster: Cluster, token: string) =>
   cluster.replication.authorizeDrOperation(token, 'sys/replication/dr/secondary/promote', {});
+
+const identityOf = ({ clusterId }: Cluster) => ({
+  setId: 's',
+  clusterId,
+  instanceId: 'i',
+  software: '',
+  apiAddress: '',
+  clusterAddresses: [],
+});
 
 const known = async (cluster: Cluster) => (await cluster.status())['known_secondaries'];
 
@@ -42,11 +51,10 @@ test('a demoted primary accepts no peer on its cluster port', async () => {
       .at(b.address)
       .connect(a.address, { material, alpn: ALPN_DR, timeoutMs: 1000 }, createScope().signal),
   );
-  await world.close();
 });
 
 test('a primary knows none of the secondaries of an earlier epoch, and none of an earlier set', async () => {
-  const { world, a } = await pairInSync();
+  const { a } = await pairInSync();
   assert.deepEqual(await known(a), ['b']);
   await a.command((replication) => replication.demote());
   await promote(a);
@@ -55,7 +63,6 @@ test('a primary knows none of the secondaries of an earlier epoch, and none of a
   await a.command((replication) => replication.disable());
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   assert.deepEqual(await known(a), []);
-  await world.close();
 });
 
 test('a demotion names the secondaries that lack writes, also when they are not connected', async () => {
@@ -78,8 +85,7 @@ test('a demotion names the secondaries that lack writes, also when they are not 
 
 test('another secondary of the replication set is not mistaken for its primary', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   const { identity, authority } = await linkOf(c);
   await a.halt();
   let accepted = 0;
@@ -91,15 +97,8 @@ test('another secondary of the replication set is not mistaken for its primary',
     },
   });
   const link = await linkOf(b);
-  const who = {
-    setId: 's',
-    clusterId: b.clusterId,
-    instanceId: 'i',
-    software: '',
-    apiAddress: '',
-    clusterAddresses: [],
-  };
-  const hello = helloOf(b.env, who, link.secondaryId, 'follow', b.ledger);
+
+  const hello = helloOf(b.env, identityOf(b), link.secondaryId, 'follow', b.ledger);
   await assert.rejects(
     world.settle(
       dialPrimary(b.env, world.network.at(b.address), link, hello, createScope().signal, [a.address]),
@@ -107,11 +106,10 @@ test('another secondary of the replication set is not mistaken for its primary',
     /does not hold the key of the primary/,
   );
   assert.ok(accepted > 0);
-  await world.close();
 });
 
 test('an operation token ends with the membership it was generated for', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   const spent = 'h.made-before';
   await b.replication.storeOperationToken(spent);
   assert.equal(await order(b, spent), 'operation-token');
@@ -124,7 +122,6 @@ test('an operation token ends with the membership it was generated for', async (
   await b.replication.storeOperationToken(spent);
   await enable(a, b, 'b-again');
   await assert.rejects(order(b, spent), /permission denied/);
-  await world.close();
 });
 
 test('an abandoned initial sync stays abandoned after a restart', async () => {
@@ -139,7 +136,7 @@ test('an abandoned initial sync stays abandoned after a restart', async () => {
   const c = await world.cluster('c', { engine: (disk) => cutAtStaging(memoryEngine('inmem', disk)) });
   await c.write('of-c', 'mine');
   const token = await a.token('c');
-  await c.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(c, token);
   const generations = () =>
     new Set([...c.disk.rows.entries('g/', undefined)].map(([key]) => key.split('/')[1])).size;
   await world.until('a copy is begun', () => generations() === 2);
@@ -152,7 +149,6 @@ test('an abandoned initial sync stays abandoned after a restart', async () => {
   await c.restart();
   assert.deepEqual(await c.status(), { mode: 'disabled' });
   assert.equal(await c.read('of-c'), 'mine');
-  await world.close();
 });
 
 test('a demotion completes only when its secondary has stored the end of the WAL', async () => {
@@ -169,7 +165,6 @@ test('a demotion completes only when its secondary has stored the end of the WAL
   disk.release();
   await world.settle(demotion);
   assert.equal((await b.status())['primary_sealed'], true);
-  await world.close();
 });
 
 test('a secondary of a demoted primary lacks nothing, however long ago that was', async () => {
@@ -180,11 +175,10 @@ test('a secondary of a demoted primary lacks nothing, however long ago that was'
   const status = await b.status();
   assert.equal(status['lag_seconds'], 0);
   assert.equal(status['lag_records'], 0);
-  await world.close();
 });
 
 test('a demotion is known after a restart, too, so that the promotion is a planned one', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await b.crash();
   await b.restart();
@@ -192,11 +186,10 @@ test('a demotion is known after a restart, too, so that the promotion is a plann
   await promote(b);
   const promotion = (await b.status())['last_promotion'] as { readonly planned: boolean };
   assert.equal(promotion.planned, true);
-  await world.close();
 });
 
 test('what was announced in one epoch is forgotten in the next', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await promote(b);
   await b.write('more', 'x');
@@ -207,13 +200,11 @@ test('what was announced in one epoch is forgotten in the next', async () => {
   const status = await b.status();
   assert.equal(status['primary_announced_index'], null);
   assert.equal(status['primary_sealed'], false);
-  await world.close();
 });
 
 test("one primary's announced position is not applied to another, in memory or on disk", async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await a.command((replication) => replication.demote());
   await promote(b);
   const token = await b.token('c');
@@ -228,7 +219,6 @@ test("one primary's announced position is not applied to another, in memory or o
   await c.restart();
   assert.equal((await c.status())['primary_announced_index'], null);
   assert.equal((await c.status())['primary_sealed'], false);
-  await world.close();
 });
 
 test("the primary's last announced position survives a clean restart", async () => {
@@ -241,7 +231,6 @@ test("the primary's last announced position survives a clean restart", async () 
   await b.halt();
   await b.restart(a.rootKey);
   assert.equal(await announced(), index);
-  await world.close();
 });
 
 test("the primary's other addresses survive a restart while it is unreachable", async () => {
@@ -253,19 +242,16 @@ test("the primary's other addresses survive a restart while it is unreachable", 
   assert.deepEqual((await b.status())['known_primary_cluster_addrs'], [`https://${a.address}`]);
   const link = { ...(await linkOf(b)), knownAddresses: ['x:1', a.address] };
   assert.deepEqual(addressesOf(link), [a.address, 'x:1']);
-  await world.close();
 });
 
 test('a restart waits for no secondary that has never used its activation', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   await a.token('unused');
   await a.crash();
   const begun = world.env.clock.monotonic();
   await a.restart();
   assert.ok(world.env.clock.monotonic() - begun < STARTUP_CHECK_MS_MAX);
-  await world.close();
 });
 
 test('an old primary that names another primary without proof fences no cluster', async () => {
@@ -283,7 +269,6 @@ test('an old primary that names another primary without proof fences no cluster'
   await world.until('b was told', () => told > 1);
   assert.equal(b.replication.fenced(), false);
   await b.write('on', 'b');
-  await world.close();
 });
 
 test('a secondary disconnects from a primary that accepts everything and never responds', async () => {
@@ -299,7 +284,6 @@ test('a secondary disconnects from a primary that accepts everything and never r
   });
   await world.until('b follows', async () => (await b.status())['state'] === 'stream-wals');
   await world.until('b has left', () => ended > 0);
-  await world.close();
 });
 
 test('a secondary whose Merkle root differs at the index of a demotion does not claim to have every write', async () => {
@@ -317,21 +301,13 @@ test('a secondary whose Merkle root differs at the index of a demotion does not 
   });
   await world.until('b has left', () => ended > 0);
   assert.equal((await b.status())['primary_sealed'], false);
-  await world.close();
 });
 
 test('a partial sync reports no history', async () => {
   const { world, a, b } = await pairInSync();
-  const who = {
-    setId: 's',
-    clusterId: b.clusterId,
-    instanceId: 'i',
-    software: '',
-    apiAddress: '',
-    clusterAddresses: [],
-  };
+
   const told = () => {
-    const { epochs, head } = helloOf(b.env, who, 'b', 'follow', b.ledger);
+    const { epochs, head } = helloOf(b.env, identityOf(b), 'b', 'follow', b.ledger);
     return { epochs: epochs.length, index: head.index };
   };
   assert.deepEqual(told(), { epochs: 1, index: b.ledger.head().index });
@@ -349,13 +325,11 @@ test('a partial sync reports no history', async () => {
   await world.until('b pings', () => said.some(({ kind }) => kind === 'ping'));
   const ping = said.find((frame) => frame.kind === 'ping');
   assert.deepEqual(ping && { syncing: ping.syncing, index: ping.head.index }, { syncing: true, index: 0 });
-  await world.close();
 });
 
 test("a secondary does not go back from a newer primary to that cluster's state before its promotion", async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await a.command((replication) => replication.demote());
   await promote(b);
   await follow(b, c, 'c');
@@ -381,5 +355,4 @@ test("a secondary does not go back from a newer primary to that cluster's state 
     /not the latest primary/,
   );
   assert.equal((await c.status())['secondary_id'], 'c');
-  await world.close();
 });

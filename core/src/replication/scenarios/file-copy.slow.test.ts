@@ -11,8 +11,8 @@ import { DIFFERENCES_PREFIX } from '../../storage/ledger/copy/staged-repair.ts';
 import { convertStore } from '../../storage/ledger/folder/conversion.ts';
 import { FolderEngine } from '../../storage/ledger/folder/engine.ts';
 import { DR_CODEC } from '../dr/protocol/frames.ts';
-import { enable, promote } from '../testing/pair.ts';
-import { type Cluster, type ClusterOptions, CONNECT, World } from '../testing/world.ts';
+import { activate, enable, promote } from '../testing/pair.ts';
+import { type Cluster, type ClusterOptions, World } from '../testing/world.ts';
 
 const KEYS = 60;
 /** The copy takes several seconds. */
@@ -77,7 +77,7 @@ async function setUp(options: { a?: ClusterOptions; b?: ClusterOptions } = {}) {
   /** Resolves when some of the files have arrived. */
   const begin = async () => {
     const token = await a.token('b');
-    await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+    await activate(b, token);
     b.rootKey = a.rootKey;
     await world.until('pieces arrive', async () => Number((await b.status())['sync_bytes']) > 0);
   };
@@ -108,11 +108,10 @@ test('a secondary copies files at its bandwidth limit while the primary writes, 
   assert.deepEqual(values, ['value 0', 'changed', undefined, undefined]);
   assert.deepEqual(['checkpoint-request', 'scan-request', 'nodes-request'].map(count), [1, 0, 0]);
   assert.deepEqual(atA.paths('generations/exports/'), []);
-  await world.close();
 });
 
 test('no own entry is in the traffic, whether it is current, overwritten or deleted', async () => {
-  const { world, a, b, traffic } = await setUp();
+  const { a, b, traffic } = await setUp();
   for (const [key, value] of [
     ['own/test/kept', 'MARK stale'],
     ['own/test/kept', 'MARK current'],
@@ -131,7 +130,6 @@ test('no own entry is in the traffic, whether it is current, overwritten or dele
     .flatMap((frame) => (frame.kind === 'piece-answer' ? frame.piece : []));
   assert.ok(Buffer.concat(pieces).includes('replicated in the same commit'));
   for (const text of ['MARK', 'own/']) assert.equal(Buffer.concat(traffic).includes(text), false, text);
-  await world.close();
 });
 
 test('both clusters report an unverified copy, also after a restart, until every entry is checked', async () => {
@@ -153,11 +151,10 @@ test('both clusters report an unverified copy, also after a restart, until every
   atB.releaseScans();
   await verified();
   await world.until('the primary knows', async () => (await seenByPrimary()) === undefined);
-  await world.close();
 });
 
 test('a verification that finds damaged, missing and surplus entries has them repaired', async () => {
-  const { world, a, b, atB, verified } = await setUp();
+  const { a, b, atB, verified } = await setUp();
   atB.holdScans();
   await enable(a, b);
   const rows = atB.disk.tables.get('generations/2/data')?.disk.rows;
@@ -170,7 +167,6 @@ test('a verification that finds damaged, missing and surplus entries has them re
   assert.deepEqual([await b.read('seed/7'), await b.read('seed/8')], ['value 7', 'value 8']);
   assert.equal(await b.read('surplus'), undefined);
   assert.equal((await b.status())['corrupted_merkle_tree'], false);
-  await world.close();
 });
 
 test('a promotion does not wait for the verification, which ends on the new primary', async () => {
@@ -183,16 +179,14 @@ test('a promotion does not wait for the verification, which ends on the new prim
   assert.deepEqual([await b.read('seed/5'), await copyState(b)], ['value 5', UNVERIFIED]);
   atB.releaseScans();
   await world.until('b is verified', async () => (await copyState(b)) === undefined);
-  await world.close();
 });
 
 for (const side of ['a', 'b'] as const) {
   test(`with another storage engine on the ${side === 'a' ? 'primary' : 'secondary'}, the logical copy is used`, async () => {
-    const { world, a, b, count } = await setUp({ [side]: { engine: undefined } });
+    const { a, b, count } = await setUp({ [side]: { engine: undefined } });
     await enable(a, b);
     assert.deepEqual([count('piece-request'), count('scan-request') > 0], [0, true]);
     assert.equal(logged(b, /failed|verified the copied/), false);
-    await world.close();
   });
 }
 
@@ -209,7 +203,6 @@ test('a copy resumes where its connection broke, however often that happens', as
   await verified();
   assert.equal(a.log.lines.filter((line) => /sending a checkpoint/.test(JSON.stringify(line))).length, 1);
   assert.deepEqual([count('scan-request'), atA.paths('generations/exports/')], [0, []]);
-  await world.close();
 });
 
 test('a lost checkpoint leaves no files on either side, and the logical copy takes over after the third', async () => {
@@ -225,7 +218,6 @@ test('a lost checkpoint leaves no files on either side, and the logical copy tak
   assert.deepEqual(atB.paths('generations/2'), []);
   await verified();
   assert.deepEqual(atA.paths('generations/exports/'), []);
-  await world.close();
 });
 
 test('a Merkle sync that does not fit the disk is refused before any entry is requested', async () => {
@@ -245,7 +237,6 @@ test('a Merkle sync that does not fit the disk is refused before any entry is re
   assert.deepEqual([b.ledger.head(), await b.read('seed/1')], [before, 'value 1']);
   atB.freeBytes = Number.POSITIVE_INFINITY;
   await verified();
-  await world.close();
 });
 
 test('a Merkle sync stops with the data unchanged if the disk fills up meanwhile', async () => {
@@ -265,7 +256,6 @@ test('a Merkle sync stops with the data unchanged if the disk fills up meanwhile
   assert.deepEqual([b.ledger.head(), await b.read('seed/1')], [before, 'value 1']);
   atB.freeBytes = Number.POSITIVE_INFINITY;
   await verified();
-  await world.close();
 });
 
 test('files that do not fit the disk are refused before any is requested', async () => {
@@ -273,7 +263,7 @@ test('files that do not fit the disk are refused before any is requested', async
   await a.write('large', 'x'.repeat(50_000));
   atB.freeBytes = 50_000;
   const token = await a.token('b');
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(b, token);
   await world.until('b says why', () =>
     logged(b, /needs at least 1 MiB more, and the disk of the active node/),
   );
@@ -282,7 +272,6 @@ test('files that do not fit the disk are refused before any is requested', async
   atB.freeBytes = Number.POSITIVE_INFINITY;
   await world.until('b is in sync', () => b.inSync(a));
   assert.equal(count('scan-request'), 0);
-  await world.close();
 });
 
 test('a logical copy that does not fit the disk is refused before any entry is requested', async () => {
@@ -290,12 +279,11 @@ test('a logical copy that does not fit the disk is refused before any entry is r
   for (let i = 0; i < 30; i++) await a.write(`large/${i}`, ''.padEnd(100_000));
   atB.freeBytes = 2_900_000;
   const token = await a.token('b');
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(b, token);
   await world.until('b says why', () => logged(b, /the sync needs at least 3 MiB more/));
   assert.deepEqual([count('scan-request'), await b.read('mine')], [0, 'of b']);
   atB.freeBytes = 4_000_000;
   await world.until('b is in sync', () => b.inSync(a));
-  await world.close();
 });
 
 for (const [step, left] of [
@@ -324,7 +312,6 @@ for (const [step, left] of [
     await promote(b);
     const values = await Promise.all(['seed/1', 'large/0', 'large/29'].map((key) => b.read(key)));
     assert.deepEqual(values, ['value 1', left, left]);
-    await world.close();
   });
 }
 
@@ -335,7 +322,6 @@ test('a primary whose disk fills up releases its checkpoint', async () => {
   await world.until('the links are gone', () => atA.paths('generations/exports/').length === 0);
   atA.freeBytes = Number.POSITIVE_INFINITY;
   await verified();
-  await world.close();
 });
 
 test('after a power cut during the copy, the next start deletes the links and the received files', async () => {
@@ -351,7 +337,6 @@ test('after a power cut during the copy, the next start deletes the links and th
   await b.unseal(ownKey);
   assert.equal(await b.read('mine'), 'of b');
   await verified();
-  await world.close();
 });
 
 test('a former member keeps its data when the files of its primary are damaged', async () => {
@@ -362,10 +347,9 @@ test('a former member keeps its data when the files of its primary are damaged',
   assert.ok(atA.disk.tables.get('generations/1/data')?.disk.rows.get('shared/test/seed/8'));
   atA.disk.tables.get('generations/1/data')?.disk.rows.delete('shared/test/seed/8');
   const token = await a.token('again');
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(b, token);
   await world.until('b has refused the files', () => logged(b, /primary's data is damaged/));
   assert.equal(await b.read('seed/8'), 'value 8');
-  await world.close();
 });
 
 /** The secondary has found the damage, and its primary cannot repair it. */
@@ -376,21 +360,20 @@ async function copyOfDamagedPrimary() {
   await world.settle(a.ledger.compact());
   atA.disk.tables.get('generations/1/data')?.disk.rows.set('shared/test/seed/8', utf8('rotten'));
   const token = await a.token('b');
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(b, token);
   b.rootKey = a.rootKey;
   await world.until('both know', () => logged(a, /no intact copy/) && logged(b, /no intact copy/));
   return pair;
 }
 
 test('a copy of a damaged primary cannot take over until that entry is rewritten', async () => {
-  const { world, a, b, verified } = await copyOfDamagedPrimary();
+  const { a, b, verified } = await copyOfDamagedPrimary();
   const { checks, can_take_over } = await b.replication.readiness();
   assert.equal(can_take_over, false);
   assert.match(checks.find(({ name }) => name === 'storage')?.reason ?? '', /damaged/);
   await a.write('seed/8', 'again');
   await verified();
   assert.equal(await b.read('seed/8'), 'again');
-  await world.close();
 });
 
 test('a forced promotion of a damaged copy warns of the damage, and the status keeps reporting it', async () => {
@@ -401,5 +384,4 @@ test('a forced promotion of a damaged copy warns of the damage, and the status k
   await world.env.clock.advance(30_000);
   assert.equal((await b.status())['corrupted_merkle_tree'], true);
   await assert.rejects(b.read('seed/8'));
-  await world.close();
 });

@@ -22,7 +22,6 @@ test('a start without the primary does not make the data look newer', async () =
   assert.ok(Number(b.replication.health()['replication_primary_canary_age_ms']) >= MINUTE_MS);
   await world.env.clock.advance(MINUTE_MS);
   assert.ok(Number((await b.status())['lag_seconds']) >= (2 * MINUTE_MS) / 1000);
-  await world.close();
 });
 
 test('after a start, the age counts from when it was last complete, not from the last contact with the primary', async () => {
@@ -41,7 +40,6 @@ test('after a start, the age counts from when it was last complete, not from the
   assert.ok(Number(behind['lag_seconds']) >= MINUTE_MS / 1000);
   assert.deepEqual([behind['lag_records'], behind['lag_records_at_last_contact']], [null, 5]);
   assert.equal((await stored(undefined))['lag_seconds'], null, 'never complete, as far as is known');
-  await world.close();
 });
 
 test('a clean shutdown stores the last time at which the data was complete', async () => {
@@ -51,7 +49,6 @@ test('a clean shutdown stores the last time at which the data was complete', asy
   await b.halt();
   await b.restart(a.rootKey);
   assert.ok(Number((await b.status())['lag_seconds']) < 5);
-  await world.close();
 });
 
 test('after a crash the data looks no older than the last stored recovery point', async () => {
@@ -61,7 +58,6 @@ test('after a crash the data looks no older than the last stored recovery point'
   await b.crash();
   await b.restart(a.rootKey);
   assert.ok(Number((await b.status())['lag_seconds']) < MINUTE_MS / 1000);
-  await world.close();
 });
 
 test('a secondary that lacks one WAL entry does not count as complete', async () => {
@@ -74,7 +70,6 @@ test('a secondary that lacks one WAL entry does not count as complete', async ()
   world.network.heal(a.address, b.address);
   await world.until('b is let in', async () => (await b.status())['connection_state'] === 'ready');
   assert.ok(Number((await b.status())['lag_seconds']) >= 20);
-  await world.close();
 });
 
 test('a delayed response does not make the data look newer', async () => {
@@ -86,7 +81,6 @@ test('a delayed response does not make the data look newer', async () => {
   await world.until('b has lost a', async () => (await b.status())['connection_state'] !== 'ready');
   await world.until('b is let in', async () => (await b.status())['connection_state'] === 'ready');
   assert.ok(Number((await b.status())['lag_seconds']) >= 3);
-  await world.close();
 });
 
 test('under constant writes the lag is the age of the entries in flight, not of the last idle moment', async () => {
@@ -105,11 +99,10 @@ test('under constant writes the lag is the age of the entries in flight, not of 
     assert.ok(Number(lag) < 4, `${lag} s after ${step * 50} ms`);
   }
   commitTime = () => Promise.resolve();
-  await world.close();
 });
 
 test('storing the last contact is deferred only for an idle primary that still responds', async () => {
-  const { world, a } = await pairInSync({ keys: 1 });
+  const { a } = await pairInSync({ keys: 1 });
   const saved: Contact = { time: 1000, complete: 1000, head: a.ledger.head(), sealed: false };
   const isDue = (contact: Contact, state: SecondaryState = 'stream-wals') =>
     isSaveDue({ ...newSecondaryView(), contact, state }, saved, MINUTE_MS);
@@ -120,5 +113,4 @@ test('storing the last contact is deferred only for an idle primary that still r
   assert.ok(isDue({ ...saved, time: 2000, head: a.ledger.head() }));
   assert.ok(isDue({ ...saved, time: 1000 + MINUTE_MS }));
   assert.ok(isDue({ ...saved, time: 0 }), 'the clock was set back');
-  await world.close();
 });

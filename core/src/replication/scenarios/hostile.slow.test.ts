@@ -18,8 +18,9 @@ import { withLineageProof } from '../dr/protocol/lineage-proof.ts';
 import { linkOfPayload } from '../link/enroll/activation.ts';
 import { type KeyPair, loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
 import type { Connection } from '../link/network.ts';
-import { ABILITIES } from '../link/program.ts';
-import { type Cluster, World } from '../testing/world.ts';
+import { EMPTY_HELLO, FIRST_PING } from '../testing/frames.ts';
+import { alone } from '../testing/pair.ts';
+import type { Cluster } from '../testing/world.ts';
 
 const scope = createScope();
 
@@ -30,25 +31,24 @@ type Attacker = {
   next(): Promise<Frame | undefined>;
 };
 
-async function stage(): Promise<{
-  world: World;
-  a: Cluster;
-  connect: (hello?: Partial<Hello>, sign?: (hello: Hello) => Hello) => Promise<Attacker>;
-  /** Connects and sends nothing. */
-  dial: () => Promise<Connection>;
-}> {
-  const world = new World();
-  const a = await world.cluster('a');
-  for (let i = 0; i < 50; i++) await a.write(`k/${i}`, 'v');
-  await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
-  const payload = world.wrapped.get(await a.token('m'));
+/** Issues credentials for the secondary `id`. `dial` connects with them, and sends nothing. */
+async function enrolled(a: Cluster, id: string) {
+  const payload = a.world.wrapped.get(await a.token(id));
   assert.ok(payload);
   const { setId, link } = linkOfPayload(a.env.crypto, payload, a.env.crypto.x25519Generate());
-  const dial = () => {
-    const material = { identity: loadCertificate(link.identity), authority: loadBytes(link.authority) };
-    const options = { material, alpn: ALPN_DR, timeoutMs: 1000 };
-    return world.network.at('m.test:8201').connect(a.address, options, scope.signal);
+  const material = { identity: loadCertificate(link.identity), authority: loadBytes(link.authority) };
+  const options = { material, alpn: ALPN_DR, timeoutMs: 1000 };
+  return {
+    setId,
+    dial: () => a.world.network.at(`${id}.test:8201`).connect(a.address, options, scope.signal),
   };
+}
+
+async function stage() {
+  const { world, a } = await alone();
+  for (let i = 0; i < 50; i++) await a.write(`k/${i}`, 'v');
+  await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
+  const { setId, dial } = await enrolled(a, 'm');
   const connect = async (hello: Partial<Hello> = {}, sign = (plain: Hello) => plain): Promise<Attacker> => {
     const connection = await dial();
     const send = (frame: Frame) => connection.send(DR_CODEC.encode(frame));
@@ -56,24 +56,7 @@ async function stage(): Promise<{
       const bytes = await world.settle(connection.receive());
       return bytes === undefined ? undefined : DR_CODEC.decode(bytes);
     };
-    const plain: Hello = {
-      kind: 'hello',
-      version: 5,
-      abilities: ABILITIES,
-      software: 'x',
-      purpose: 'follow',
-      setId,
-      clusterId: 'cluster-m',
-      instanceId: 'i',
-      secondaryId: 'm',
-      epochs: [],
-      head: NO_HEAD,
-      time: 0,
-      apiAddress: '',
-      clusterAddresses: [],
-      ...hello,
-    };
-    await send(sign(plain));
+    await send(sign({ ...EMPTY_HELLO, software: 'x', setId, ...hello }));
     return { connection, send, next };
   };
   return { world, a, connect, dial };
@@ -94,7 +77,7 @@ async function untilCut(attacker: Attacker): Promise<readonly string[]> {
 }
 
 test('garbage, wrong-direction frames and acknowledgements of unsent entries end the link', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const { index, hash } = a.ledger.head();
   const misdeeds: ((attacker: Attacker) => Promise<void>)[] = [
     (attacker) => attacker.connection.send(Uint8Array.of(99, 1, 2)),
@@ -119,42 +102,21 @@ test('garbage, wrong-direction frames and acknowledgements of unsent entries end
     await untilCut(attacker);
   }
   await a.write('still', 'serving');
-  await world.close();
 });
 
 test('a second hello, or none, gets no data', async () => {
-  const { world, connect } = await stage();
+  const { connect } = await stage();
   const twice = await admitted(connect);
-  await twice.send({ ...(await helloAgain()), secondaryId: 'other' });
+  await twice.send({ ...EMPTY_HELLO, secondaryId: 'other' });
   assert.deepEqual(await untilCut(twice), []);
   const other = await connect({ secondaryId: 'other' });
   const answer = await other.next();
   assert.equal(answer?.kind === 'refuse' && answer.code, 'identity');
   assert.equal(await other.next(), undefined);
-  await world.close();
 });
 
-async function helloAgain(): Promise<Hello> {
-  return {
-    kind: 'hello',
-    version: 5,
-    abilities: ABILITIES,
-    software: '',
-    purpose: 'follow',
-    setId: '',
-    clusterId: '',
-    instanceId: '',
-    secondaryId: '',
-    epochs: [],
-    head: NO_HEAD,
-    time: 0,
-    apiAddress: '',
-    clusterAddresses: [],
-  };
-}
-
 test('requests for nonexistent positions get empty responses', async () => {
-  const { world, connect } = await stage();
+  const { connect } = await stage();
   const attacker = await admitted(connect);
   const far = Number.MAX_SAFE_INTEGER;
   await attacker.send({ kind: 'log-request', id: 1, index: far });
@@ -170,11 +132,10 @@ test('requests for nonexistent positions get empty responses', async () => {
   assert.deepEqual(await attacker.next(), { kind: 'entries-answer', id: 5, entries: [], more: false });
   assert.deepEqual(await attacker.next(), { kind: 'entries-answer', id: 6, entries: [], more: false });
   attacker.connection.close();
-  await world.close();
 });
 
 test("a cluster's own rows are never sent, whatever is requested", async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const attacker = await admitted(connect);
   for (const keyClass of ['shared', 'local'] as const) {
     await attacker.send({ kind: 'range-request', id: 1, class: keyClass, path: '' });
@@ -189,7 +150,6 @@ test("a cluster's own rows are never sent, whatever is requested", async () => {
   await a.command((replication) => replication.generatePublicKey()).catch(() => undefined);
   assert.equal(a.ledger.head().index, index, 'own rows are in no record either');
   attacker.connection.close();
-  await world.close();
 });
 
 test('a silent link is closed, and one that does not read stalls only itself', async () => {
@@ -205,27 +165,13 @@ test('a silent link is closed, and one that does not read stalls only itself', a
     const [row] = (await a.status())['secondaries'] as readonly { readonly connection_status: string }[];
     return row?.connection_status === 'disconnected';
   });
-  await world.close();
 });
 
 test('a secondary that keeps sending requests of any kind without reading is disconnected', async () => {
   const { world, a, connect } = await stage();
   const { index, hash } = a.ledger.head();
-  const ping: Frame = {
-    kind: 'ping',
-    sequence: 1,
-    time: 0,
-    head: NO_HEAD,
-    syncing: true,
-    clockSkewMs: 0,
-    roundTripMs: 0,
-    canaryAgeMs: 0,
-    strandedRecords: 0,
-    apiAddress: '',
-    clusterAddresses: [],
-  };
   const questions: Frame[] = [
-    ping,
+    FIRST_PING,
     { kind: 'head-request', id: 1 },
     { kind: 'log-request', id: 1, index: 1 },
     { kind: 'range-request', id: 1, class: 'shared', path: '' },
@@ -244,7 +190,6 @@ test('a secondary that keeps sending requests of any kind without reading is dis
     await world.until(`it is cut for its ${question.kind}`, () => cut);
   }
   await a.write('still', 'serving');
-  await world.close();
 });
 
 test('one certificate may hold only a few connections, and can open new ones when they end', async () => {
@@ -256,32 +201,22 @@ test('one certificate may hold only a few connections, and can open new ones whe
     const attacker = await connect().catch(() => undefined);
     return (await attacker?.next())?.kind === 'welcome';
   });
-  await world.close();
 });
 
 test("all certificates together cannot exceed the port's connection limit", async () => {
-  const { world, a } = await stage();
-  const dialAs = async (id: string) => {
-    const payload = world.wrapped.get(await a.token(id));
-    assert.ok(payload);
-    const { link } = linkOfPayload(a.env.crypto, payload, a.env.crypto.x25519Generate());
-    const material = { identity: loadCertificate(link.identity), authority: loadBytes(link.authority) };
-    const options = { material, alpn: ALPN_DR, timeoutMs: 1000 };
-    return () => world.network.at(`${id}.test:8201`).connect(a.address, options, scope.signal);
-  };
+  const { a } = await stage();
   const held: Connection[] = [];
   for (let i = 0; held.length < LINKS_MAX; i++) {
-    const dial = await dialAs(`s${i}`);
+    const { dial } = await enrolled(a, `s${i}`);
     for (let n = 0; n < LINKS_PER_CERTIFICATE_MAX; n++) held.push(await dial());
   }
-  const oneMore = await (await dialAs('late'))();
+  const oneMore = await (await enrolled(a, 'late')).dial();
   await assert.rejects(oneMore.send(Uint8Array.of(0)), /closed/);
   await held.at(-1)?.send(Uint8Array.of(0));
-  await world.close();
 });
 
 test('a certificate alone fences no cluster: forged epochs and heads are refused, and logged', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const epochs = a.ledger.epochs();
   const head = a.ledger.head();
   const next = { ...epochs[0], counter: 2, id: 'f'.repeat(32), fromIndex: head.index + 1 } as Epoch;
@@ -302,7 +237,6 @@ test('a certificate alone fences no cluster: forged epochs and heads are refused
   assert.equal(a.replication.fenced(), false);
   await a.write('still', 'serving');
   assert.equal(a.log.lines.filter((line) => line.fields?.['code'] === 'unproven').length, lies.length);
-  await world.close();
 });
 
 test('a proof is valid only for its own statement, and from a keyring of this lineage', async () => {
@@ -331,7 +265,6 @@ test('a proof is valid only for its own statement, and from a keyring of this li
     assert.equal(answer?.kind === 'refuse' && answer.code, code);
   }
   assert.equal(a.replication.fenced(), true);
-  await world.close();
 });
 
 test('a certificate without the keys of the lineage does not shorten the startup check', async () => {
@@ -352,7 +285,6 @@ test('a certificate without the keys of the lineage does not shorten the startup
   };
   assert.ok((await restarted((hello) => hello)) >= STARTUP_CHECK_MS_MAX);
   assert.ok((await restarted((hello) => withLineageProof(a.barrier, hello))) < STARTUP_CHECK_MS_MAX);
-  await world.close();
 });
 
 test('what a secondary reported before its primary was paused does not count after the pause', async () => {
@@ -380,11 +312,10 @@ test('what a secondary reported before its primary was paused does not count aft
   goesOn.resolve();
   await world.settle(settled);
   assert.ok(clock.monotonic() - begun >= STARTUP_CHECK_MS_MAX);
-  await world.close();
 });
 
 test('a stolen certificate yields no root key that it can decrypt, before or after the first one was sent', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const { crypto } = a.env;
   const ask = async (attacker: Attacker, pair: KeyPair): Promise<Frame | undefined> => {
     await attacker.send({ kind: 'bootstrap-request', publicKey: pair.publicKey });
@@ -405,11 +336,10 @@ test('a stolen certificate yields no root key that it can decrypt, before or aft
     assert.equal(opened(box, thief), false);
     assert.ok(opened(box, owner), 'the owner may ask again');
   }
-  await world.close();
 });
 
 test('a certificate whose owner has presented the keys of the lineage is useless without them', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   (await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)))).connection.close();
   for (const purpose of ['follow', 'bootstrap', 'announce'] as const) {
     const stolen = await connect({ purpose });
@@ -420,7 +350,6 @@ test('a certificate whose owner has presented the keys of the lineage is useless
   const owner = await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)));
   await owner.send({ kind: 'bootstrap-request', publicKey: a.env.crypto.x25519Generate().publicKey });
   assert.equal((await owner.next())?.kind, 'bootstrap-package', 'after a rekey it asks for the new root key');
-  await world.close();
 });
 
 test('an activation that was used to follow, or used too long ago, yields no root key', async () => {
@@ -433,7 +362,6 @@ test('an activation that was used to follow, or used too long ago, yields no roo
   const late = await admitted(() => connect({ purpose: 'bootstrap' }));
   await late.send({ kind: 'bootstrap-request', publicKey });
   assert.equal((await late.next())?.kind, 'refuse');
-  await world.close();
 });
 
 /** Runs `change` right after the next read of the known secondaries of `a`, so that the result is stale. */
@@ -448,7 +376,7 @@ function afterTheVerdict(a: Cluster, change: () => Promise<unknown>): void {
 }
 
 test('a secondary that is revoked between its admission and the first frame gets nothing', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const revoke = () => a.replication.revokeSecondary({ id: 'm' });
   (await admitted(() => connect({}, (hello) => withLineageProof(a.barrier, hello)))).connection.close();
   afterTheVerdict(a, revoke);
@@ -459,41 +387,31 @@ test('a secondary that is revoked between its admission and the first frame gets
   const got = await untilCut(known);
   assert.ok(!got.includes('follow-answer') && !got.includes('records'), got.join(' '));
   assert.deepEqual((await a.status())['secondaries'], []);
-  await world.close();
 });
 
 test('an activation that is revoked during its first use is rejected', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   afterTheVerdict(a, () => a.replication.revokeSecondary({ id: 'm' }));
   assert.deepEqual(await untilCut(await connect({ purpose: 'bootstrap' })), ['refuse']);
-  await world.close();
 });
 
 test('of two clusters that present one activation concurrently, only the first gets it', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   afterTheVerdict(a, async () => {
     (await admitted(() => connect({ purpose: 'bootstrap', clusterId: 'cluster-first' }))).connection.close();
   });
   const second = await connect({ purpose: 'bootstrap', clusterId: 'cluster-second' });
   assert.deepEqual(await untilCut(second), ['refuse']);
-  await world.close();
 });
 
 test('what a secondary reports about its data during a partial sync is not shown', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const member = await admitted(() => connect());
   const ping = (sequence: number, syncing: boolean): Frame => ({
-    kind: 'ping',
+    ...FIRST_PING,
     sequence,
-    time: 0,
     head: a.ledger.head(),
     syncing,
-    clockSkewMs: 0,
-    roundTripMs: 0,
-    canaryAgeMs: 0,
-    strandedRecords: 0,
-    apiAddress: '',
-    clusterAddresses: [],
   });
   const shown = async () => {
     const [row] = (await a.status())['secondaries'] as readonly Record<string, unknown>[];
@@ -507,7 +425,6 @@ test('what a secondary reports about its data during a partial sync is not shown
   assert.equal(await shown(), null);
   const [row] = (await a.status())['secondaries'] as readonly Record<string, unknown>[];
   assert.equal(row?.['lag_records'], null, 'of what it lacks nothing is known yet');
-  await world.close();
 });
 
 test("a secondary's new link replaces the old one, and is closed when it is revoked", async () => {
@@ -520,11 +437,10 @@ test("a secondary's new link replaces the old one, and is closed when it is revo
   assert.deepEqual(await untilCut(young), []);
   // The silence timeout would eventually have closed both.
   assert.ok(world.env.clock.monotonic() - begun < LINK_SILENCE_MS_MAX);
-  await world.close();
 });
 
 test('a secondary that has not confirmed the last WAL entry is not told of the demotion', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const { index, hash } = a.ledger.head();
   const member = await admitted(() => connect());
   await member.send({ kind: 'follow', index, hash });
@@ -534,20 +450,18 @@ test('a secondary that has not confirmed the last WAL entry is not told of the d
   const demotion = a.command((replication) => replication.demote());
   assert.deepEqual(await untilCut(member), ['records']);
   await demotion;
-  await world.close();
 });
 
 test('a demotion names a connected secondary that has not reported its position', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const member = await admitted(() => connect());
   const { warnings } = await a.command((replication) => replication.demote());
   assert.match(String(warnings?.at(-1)), /: m\./);
   assert.deepEqual(await untilCut(member), []);
-  await world.close();
 });
 
 test('a peer that requests WAL entries beyond the head has diverged from this history', async () => {
-  const { world, a, connect } = await stage();
+  const { a, connect } = await stage();
   const member = await admitted(() => connect());
   const { index } = a.ledger.head();
   await member.send({ kind: 'follow', index: index + 1, hash: '1'.repeat(64) });
@@ -556,5 +470,4 @@ test('a peer that requests WAL entries beyond the head has diverged from this hi
   await member.send({ kind: 'log-request', id: 1, index: a.ledger.oldest() });
   const log = await member.next();
   assert.ok(log?.kind === 'log-answer' && log.retained && log.records[0]?.index === a.ledger.oldest());
-  await world.close();
 });

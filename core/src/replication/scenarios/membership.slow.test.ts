@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { PUBLIC_KEY_KEY } from '../dr/rows.ts';
 import { loadKeyPair } from '../link/enroll/public-key.ts';
-import { enable, follow, pairInSync, promote } from '../testing/pair.ts';
+import { activate, addSecondary, alone, follow, pairInSync, promote, redirect } from '../testing/pair.ts';
 import { refused } from '../testing/refused.ts';
-import { CONNECT, World } from '../testing/world.ts';
+import { CONNECT } from '../testing/world.ts';
 
 test('the id of the set survives a promotion and ends with disable', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   const set = (await a.status())['cluster_id'];
   assert.equal((await b.status())['cluster_id'], set);
   await a.halt();
@@ -18,13 +18,11 @@ test('the id of the set survives a promotion and ends with disable', async () =>
   assert.deepEqual(await b.status(), { mode: 'disabled' });
   await b.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   assert.notEqual((await b.status())['cluster_id'], set);
-  await world.close();
 });
 
 test('revoking cuts the link immediately and permanently', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await a.command((replication) => replication.revokeSecondary({ id: 'b' }));
   await a.write('after', 'x');
   await world.until('b is refused', async () => String((await b.status())['last_error']).includes('revoked'));
@@ -37,7 +35,6 @@ test('revoking cuts the link immediately and permanently', async () => {
     a.command((replication) => replication.revokeSecondary({ id: 'b' })),
     refused(400, /no secondary with id "b"/),
   );
-  await world.close();
 });
 
 test('a secondary that dials again while it is being revoked is cut as well', async () => {
@@ -55,12 +52,10 @@ test('a secondary that dials again while it is being revoked is cut as well', as
   await a.write('after', 'x');
   await world.until('b is refused', async () => String((await b.status())['last_error']).includes('revoked'));
   assert.equal(await b.read('after'), undefined);
-  await world.close();
 });
 
 test('an activation token works once, for one cluster, until it expires', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   const c = await world.cluster('c');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
@@ -68,11 +63,8 @@ test('an activation token works once, for one cluster, until it expires', async 
   const copy = world.wrapped.get(token);
   assert.ok(copy);
   await assert.rejects(a.token('b'), refused(400, /already exists/));
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
-  await assert.rejects(
-    c.command((replication) => replication.enableSecondary({ ...CONNECT, token })),
-    refused(400, /status code is 400, message is "400 Bad Request"/),
-  );
+  await activate(b, token);
+  await assert.rejects(activate(c, token), refused(400, /status code is 400, message is "400 Bad Request"/));
   world.wrapped.set('h.e30.x', copy);
   await assert.rejects(
     c.command((replication) =>
@@ -83,22 +75,14 @@ test('an activation token works once, for one cluster, until it expires', async 
   assert.equal(c.replication.drMode(), 'disabled');
   const late = await a.token('late', 1000);
   await world.env.clock.advance(2000);
-  await assert.rejects(
-    c.command((replication) => replication.enableSecondary({ ...CONNECT, token: late })),
-    refused(400, /expired/),
-  );
-  await assert.rejects(
-    c.command((replication) => replication.enableSecondary({ ...CONNECT, token: 'h.e30.x' })),
-    refused(400, /carries no API address/),
-  );
+  await assert.rejects(activate(c, late), refused(400, /expired/));
+  await assert.rejects(activate(c, 'h.e30.x'), refused(400, /carries no API address/));
   await c.write('still', 'mine');
   assert.equal(await c.read('still'), 'mine');
-  await world.close();
 });
 
 test('the public-key form needs no API call and only the holder of the key can use it', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   const c = await world.cluster('c');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
@@ -110,13 +94,9 @@ test('the public-key form needs no API call and only the holder of the key can u
   assert.equal(answer.wrap, undefined);
   const token = String(answer.data?.['token']);
   await c.command((replication) => replication.generatePublicKey());
-  await assert.rejects(
-    c.command((replication) => replication.enableSecondary({ ...CONNECT, token })),
-    refused(400, /does not hold/),
-  );
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await assert.rejects(activate(c, token), refused(400, /does not hold/));
+  await activate(b, token);
   await world.until('b is in sync', () => b.inSync(a));
-  await world.close();
 });
 
 test('update-primary refuses a token of another set unless told to replace everything', async () => {
@@ -138,39 +118,27 @@ test('update-primary refuses a token of another set unless told to replace every
   await world.until('b is in sync with other', () => b.inSync(other));
   assert.equal(await b.read('of-other'), 'x');
   assert.equal(await b.read('seed/1'), undefined);
-  await world.close();
 });
 
 test('update-primary by address and with an empty token', async () => {
   const { world, a, b } = await pairInSync();
-  const none = { ...CONNECT, token: undefined, force: false };
+  await assert.rejects(redirect(b, {}), refused(400, /exactly one/));
   await assert.rejects(
-    b.command((replication) => replication.updatePrimary({ ...none, updatePrimaryAddrs: undefined })),
-    refused(400, /exactly one/),
-  );
-  await assert.rejects(
-    b.command((replication) =>
-      replication.updatePrimary({ ...none, updatePrimaryAddrs: ['nowhere.test:8201'] }),
-    ),
+    redirect(b, { updatePrimaryAddrs: ['nowhere.test:8201'] }),
     refused(400, /none of the given addresses/),
   );
-  await b.command((replication) =>
-    replication.updatePrimary({ ...none, updatePrimaryAddrs: ['nowhere.test:8201', 'https://a.test:8201'] }),
-  );
+  await redirect(b, { updatePrimaryAddrs: ['nowhere.test:8201', 'https://a.test:8201'] });
   await world.until('b is in sync', () => b.inSync(a));
-  await b.command((replication) =>
-    replication.updatePrimary({ ...none, token: '', updatePrimaryAddrs: undefined }),
-  );
+  await redirect(b, { token: '' });
   const status = await b.status();
   assert.equal(status['state'], 'idle');
   assert.equal(status['role'], 'idle');
   assert.equal('secondary_id' in status, false);
   await assert.rejects(
-    b.command((replication) => replication.updatePrimary({ ...none, updatePrimaryAddrs: ['a.test:8201'] })),
+    redirect(b, { updatePrimaryAddrs: ['a.test:8201'] }),
     refused(400, /no primary whose address/),
   );
   await follow(a, b, 'b2');
-  await world.close();
 });
 
 test('a secondary that forgets its primary keeps the key for which a token was generated', async () => {
@@ -178,10 +146,7 @@ test('a secondary that forgets its primary keeps the key for which a token was g
   const { data } = await b.command((replication) => replication.generatePublicKey());
   const wish = { id: 'b2', ttlMs: 60_000, secondaryPublicKey: String(data?.['secondary_public_key']) };
   const answer = await a.barrier.transact((tx) => a.replication.secondaryToken(tx, wish));
-  const order = (token: string) =>
-    b.command((replication) =>
-      replication.updatePrimary({ ...CONNECT, token, updatePrimaryAddrs: undefined, force: false }),
-    );
+  const order = (token: string) => redirect(b, { token });
   await order('');
   await order(String(answer.data?.['token']));
   await world.until('b is in sync', () => b.inSync(a));
@@ -191,18 +156,16 @@ test('a secondary that forgets its primary keeps the key for which a token was g
     undefined,
     'it has served its purpose',
   );
-  await world.close();
 });
 
 test('a disabled secondary becomes a standalone cluster that its old primary does not disturb', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await b.command((replication) => replication.disable());
   assert.deepEqual(await b.status(), { mode: 'disabled' });
   await b.write('own', 'way');
   await a.write('other', 'way');
   assert.equal(await b.read('other'), undefined);
   assert.equal(b.ledger.epochs().at(-1)?.counter, 2, 'a new writer has an epoch of its own');
-  await world.close();
 });
 
 test('of two clones of one secondary only one is admitted at a time', async () => {
@@ -215,5 +178,4 @@ test('of two clones of one secondary only one is admitted at a time', async () =
   await world.until('b goes on', () => b.inSync(a));
   await b.crash();
   await world.until('the clone takes over', () => clone.inSync(a));
-  await world.close();
 });

@@ -32,7 +32,6 @@ test('both sides report their WAL positions', async () => {
   assert.equal(value(b, 'replication.fsm.last_remote_wal'), index);
   const heard = value(a, 'replication.rpc.server.last_heartbeat') ?? 0;
   assert.ok(Math.abs(heard - a.env.clock.now() / 1000) < 5, `last heartbeat at ${heard}`);
-  await world.close();
 });
 
 const dr = (cluster: Cluster, ...names: readonly string[]) =>
@@ -55,5 +54,4 @@ test('the metrics of a secondary show that its primary died', async () => {
   await world.env.clock.advance(2 * HOUSEKEEPING_MS);
   assert.deepEqual(dr(b, 'connected', 'seconds_since_contact', 'lag_seconds'), [-1, -1, -1]);
   assert.deepEqual(dr(b, 'protected', 'unconfirmed_records', 'known_lost_records'), [0, -1, 0]);
-  await world.close();
 });

@@ -8,7 +8,7 @@ import { helloOf } from '../dr/protocol/greeting.ts';
 import { readRole } from '../dr/role-store.ts';
 import { TEXT } from '../dr/texts.ts';
 import { loadBytes, loadCertificate } from '../link/enroll/credentials.ts';
-import { enableAndCut, type Pair, pairInSync, promote } from '../testing/pair.ts';
+import { enableAndCut, healAndSync, type Pair, pairInSync, promote } from '../testing/pair.ts';
 import type { Cluster, World } from '../testing/world.ts';
 
 test('equal positions with unequal data are noticed without a check, and repaired', async () => {
@@ -26,7 +26,6 @@ test('equal positions with unequal data are noticed without a check, and repaire
   const status = await b.status();
   assert.equal(status['synchronizations'], 1);
   assert.equal(status['last_error'], undefined);
-  await world.close();
 });
 
 /** Modifies the data of `b` behind replication, at the same index, and waits until that is detected. */
@@ -53,7 +52,6 @@ test('occasional damage is repaired every time, without a limit', async () => {
     const next = world.env.clock.now() + 61_000;
     await world.until('a minute is over', () => world.env.clock.now() > next);
   }
-  await world.close();
 });
 
 test('a secondary that finds damage repeatedly stops and reports it, and resumes on command', async () => {
@@ -65,7 +63,6 @@ test('a secondary that finds damage repeatedly stops and reports it, and resumes
   await b.command((replication) => replication.recover());
   await world.until('b is repaired', () => b.inSync(a));
   assert.equal(await b.read('seed/3'), 'value 3');
-  await world.close();
 });
 
 test('keys received by a Merkle sync are used at once', async () => {
@@ -75,10 +72,8 @@ test('keys received by a Merkle sync are used at once', async () => {
   await a.barrier.transact((tx) => a.barrier.rotate(tx));
   await a.write('under the new key', 'x');
   await a.ledger.truncateBefore(a.ledger.head().index);
-  world.network.heal(a.address, b.address);
-  await world.until('b is in sync', () => b.inSync(a));
+  await healAndSync(a, b);
   assert.equal(await b.read('under the new key'), 'x');
-  await world.close();
 });
 
 test('a root key that changes while the secondary follows is adopted', async () => {
@@ -91,7 +86,6 @@ test('a root key that changes while the secondary follows is adopted', async () 
   await world.until('b is in sync', () => b.inSync(a));
   await promote(b);
   assert.equal(await b.read('under the next key'), 'x');
-  await world.close();
 });
 
 /** Returns a new secondary that loses its connection to `primary` before its initial sync. */
@@ -107,10 +101,8 @@ test('a root key that is changed while the initial sync runs is requested again'
   const rootKey = new Uint8Array(32).fill(9);
   await world.until('c is alone', async () => (await c.status())['connection_state'] === 'transient_failure');
   await a.barrier.transact((tx) => a.barrier.changeRootKey(tx, rootKey));
-  world.network.heal(a.address, c.address);
-  await world.until('c is in sync', () => c.inSync(a));
+  await healAndSync(a, c);
   assert.equal(await c.barrier.verifyRootKey(rootKey), true);
-  await world.close();
 });
 
 test('an initial sync waits while another process of the same cluster is connected, and does not give up', async () => {
@@ -134,5 +126,4 @@ test('an initial sync waits while another process of the same cluster is connect
   assert.equal(c.replication.drMode(), 'bootstrapping');
   await world.until('the twin is silent for long enough', () => c.inSync(a).catch(() => false));
   twin.close();
-  await world.close();
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { text } from '../../base/bytes.ts';
 import type { TestEnv } from '../../base/testing/env.ts';
-import { enable, follow, pairInSync, promote } from '../testing/pair.ts';
+import { addSecondary, follow, healAndFence, pairInSync, promote } from '../testing/pair.ts';
 
 const HOUSEKEEPING_MS = 5000;
 
@@ -17,8 +17,7 @@ test('a fenced primary rejoins without a wipe and keeps exactly its unreplicated
   const last = a.ledger.head().index;
   await promote(b);
   await b.write('on-b', 'x');
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   await a.command((replication) => replication.demote());
   const before = world.network.bytesBetween(a.address, b.address);
   await follow(b, a, 'a-again');
@@ -49,7 +48,6 @@ test('a fenced primary rejoins without a wipe and keeps exactly its unreplicated
   });
   assert.equal(await a.replication.dropStranded(set.id), true);
   assert.deepEqual(await a.replication.strandedSets(), []);
-  await world.close();
 });
 
 test('stranded writes can be exported with their values, page by page, even after a root key change', async () => {
@@ -62,8 +60,7 @@ test('stranded writes can be exported with their values, page by page, even afte
   await promote(b);
   const rootKey = new Uint8Array(32).fill(7);
   await b.barrier.transact((tx) => b.barrier.changeRootKey(tx, rootKey));
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   await a.command((replication) => replication.demote());
   await follow(b, a, 'a-again');
   await world.until('a has the new root key', () => a.barrier.verifyRootKey(a.barrier.rootKey()));
@@ -90,13 +87,11 @@ test('stranded writes can be exported with their values, page by page, even afte
   ]);
   const unknown = await a.replication.exportStranded('none', { from: 0, limit: 2 }, () => true);
   assert.equal(unknown.records, undefined);
-  await world.close();
 });
 
 test('of two promoted clusters, the demoted one gives up its branch, including readable keys', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await a.halt();
   world.network.cut(b.address, c.address);
   await promote(b);
@@ -116,7 +111,6 @@ test('of two promoted clusters, the demoted one gives up its branch, including r
   await c.halt();
   await c.restart(a.rootKey);
   await world.until('c streams again', () => c.inSync(b));
-  await world.close();
 });
 
 test('each side reports the Merkle root that the other announced, so that status shows that they match', async () => {
@@ -133,7 +127,6 @@ test('each side reports the Merkle root that the other announced, so that status
       secondary['primary_merkle_root'] === secondary['merkle_root']
     );
   });
-  await world.close();
 });
 
 test('where the WAL no longer reaches back to the fork, replaced entries are kept one by one', async () => {
@@ -146,8 +139,7 @@ test('where the WAL no longer reaches back to the fork, replaced entries are kep
   await a.ledger.truncateBefore(a.ledger.head().index);
   await promote(b);
   await b.ledger.truncateBefore(b.ledger.head().index + 1);
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   const stranded = async (name = 'stranded_records') =>
     ((await b.status())['last_promotion'] as Readonly<Record<string, unknown>>)[name];
   assert.equal(await stranded(), null, 'b cannot know before a is back');
@@ -176,5 +168,4 @@ test('where the WAL no longer reaches back to the fork, replaced entries are kep
   assert.equal(await stranded(), set?.records, 'what the promotion cost stays known');
   await world.env.clock.advance(2 * HOUSEKEEPING_MS);
   assert.equal((b.env.metrics as TestEnv['metrics']).value('vault.replication.dr.stranded_records'), 0);
-  await world.close();
 });

@@ -5,8 +5,17 @@ import { text } from '../../base/bytes.ts';
 import { Refusal } from '../../base/refusal.ts';
 import { createDefaultMounts } from '../../model/mounts/builtin.ts';
 import { mountAt, storeMount } from '../../model/mounts/table.ts';
-import { enable, follow, type Pair, pairInSync, promote } from '../testing/pair.ts';
-import { type Cluster, CONNECT } from '../testing/world.ts';
+import {
+  activate,
+  enable,
+  follow,
+  healAndFence,
+  type Pair,
+  pairInSync,
+  promote,
+  redirect,
+} from '../testing/pair.ts';
+import type { Cluster } from '../testing/world.ts';
 
 /** a wrote what b never got, was replaced by b, and knows it. */
 async function replaced(): Promise<Pair> {
@@ -17,8 +26,7 @@ async function replaced(): Promise<Pair> {
   await a.write('unseen', 'by b');
   await promote(b);
   await b.write('on-b', 'x');
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   return pair;
 }
 
@@ -51,7 +59,7 @@ const disable = (cluster: Cluster, force = false) =>
   cluster.command((replication) => replication.disable({ force }));
 
 test('disabling a replaced primary is refused, and the refusal says who serves now', async () => {
-  const { world, a } = await replaced();
+  const { a } = await replaced();
   const refusal = await refusalOf(disable(a));
   assert.equal(refusal.status, 400);
   assert.match(
@@ -63,15 +71,13 @@ test('disabling a replaced primary is refused, and the refusal says who serves n
   await assert.rejects(a.write('not', 'here'));
   await a.command((replication) => replication.demote());
   assert.match((await refusalOf(disable(a))).message, /"b" .* is the primary since/);
-  await world.close();
 });
 
 test('a healthy primary is still disabled without force', async () => {
-  const { world, a } = await pairInSync();
+  const { a } = await pairInSync();
   const { warnings } = await disable(a);
   assert.equal(warnings?.length, 1);
   assert.deepEqual(await a.status(), { mode: 'disabled' });
-  await world.close();
 });
 
 test('a replaced primary that was forced to serve keeps all its writes when it is enabled as a secondary', async () => {
@@ -89,16 +95,13 @@ test('a replaced primary that was forced to serve keeps all its writes when it i
     const rows = (await b.status())['secondaries'] as readonly { readonly stranded_records: number }[];
     return Number(rows[0]?.stranded_records) >= 6;
   });
-  await world.close();
 });
 
 test("a joining cluster is told what its primary's data will replace", async () => {
   const { world, a, b } = await pairInSync();
   const join = async (cluster: Cluster, id: string) => {
     const token = await a.token(id);
-    const { warnings } = await cluster.command((replication) =>
-      replication.enableSecondary({ ...CONNECT, token }),
-    );
+    const { warnings } = await activate(cluster, token);
     return warnings?.slice(1);
   };
   const c = await world.cluster('c');
@@ -120,28 +123,25 @@ test("a joining cluster is told what its primary's data will replace", async () 
     String(await join(d, 'd')),
     /^All data of this cluster is replaced and NOT kept.* payroll\/, last/,
   );
-  await world.close();
 });
 
 test('a secondary that left its replication set and wrote alone keeps those writes when it is enabled again', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await disable(b);
   await b.write('alone', 'b');
   await a.write('meanwhile', 'a');
   await enable(a, b, 'b-again');
   assert.equal(await b.read('meanwhile'), 'a');
   assert.deepEqual(await kept(b), { alone: 'b' });
-  await world.close();
 });
 
 test('a primary that was disabled and kept writing keeps those writes when it follows its former secondary', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await disable(a);
   await a.write('alone', 'a');
   await promote(b);
   await enable(b, a);
   assert.deepEqual(await kept(a), { alone: 'a' });
-  await world.close();
 });
 
 test('a member of another set with a common history keeps its writes when it is forced to join', async () => {
@@ -151,17 +151,14 @@ test('a member of another set with a common history keeps its writes when it is 
   await b.write('alone', 'b');
   await b.command((replication) => replication.demote());
   const token = await a.token('b-again');
-  await b.command((replication) =>
-    replication.updatePrimary({ ...CONNECT, token, updatePrimaryAddrs: undefined, force: true }),
-  );
+  await redirect(b, { token, force: true });
   b.rootKey = a.rootKey;
   await world.until('b is in sync', () => b.inSync(a));
   assert.deepEqual(await kept(b), { alone: 'b' });
-  await world.close();
 });
 
 test('writes older than the retained WAL are kept entry by entry before the initial sync replaces them', async () => {
-  const { world, a, b } = await replaced();
+  const { a, b } = await replaced();
   await disable(a, true);
   await a.write('seed/1', 'changed on a');
   await a.write('only-on-a', 'x');
@@ -174,7 +171,6 @@ test('writes older than the retained WAL are kept entry by entry before the init
   assert.equal(found['seed/1'], 'changed on a');
   assert.equal(found['only-on-a'], 'x');
   assert.equal(found['unseen'], 'by b');
-  await world.close();
 });
 
 test('the successor that a forced promotion stops keeps its writes, whichever way it follows', async () => {
@@ -216,8 +212,7 @@ test('a partially synced cluster that was forced to serve keeps its writes when 
   await b.unseal(a.rootKey);
   await promote(b, true);
   await b.write('on-the-partial-sync', 'x');
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   await a.command((replication) => replication.demote());
   await promote(a, true);
   await world.until('b is fenced', () => b.replication.fenced());
@@ -227,5 +222,4 @@ test('a partially synced cluster that was forced to serve keeps its writes when 
   const found = await kept(b);
   assert.equal(found['on-the-partial-sync'], 'x');
   assert.equal(found['alone'], 'b');
-  await world.close();
 });

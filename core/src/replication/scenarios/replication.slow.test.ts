@@ -7,9 +7,18 @@ import { RECONNECT_MS_MAX } from '../../base/limits.ts';
 import type { Response } from '../../model/logical/request.ts';
 import { withoutWrites } from '../../storage/barrier/store.ts';
 import { damageRecord } from '../../storage/ledger/testing/world.ts';
-import { enable, enableAndCut, pairInSync, promote } from '../testing/pair.ts';
+import {
+  activate,
+  alone,
+  enable,
+  enableAndCut,
+  healAndSync,
+  pairInSync,
+  promote,
+  unpaired,
+} from '../testing/pair.ts';
 import { refused } from '../testing/refused.ts';
-import { CONNECT, World } from '../testing/world.ts';
+import { CONNECT } from '../testing/world.ts';
 
 function corruptedRoot(answer: Response): boolean {
   const report = answer.data?.['merkle_corruption_report'] as
@@ -27,12 +36,10 @@ test("an enabled secondary has the primary's data and streams what is written", 
   await world.until('b has it', () => b.inSync(a));
   assert.equal(await b.read('later'), 'x');
   assert.equal(await b.read('seed/4'), undefined);
-  await world.close();
 });
 
 test('enabling replaces all data of the secondary and keeps its identity', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   await b.write('of-b', 'gone soon');
   const old = b.rootKey;
@@ -44,12 +51,10 @@ test('enabling replaces all data of the secondary and keeps its identity', async
   await b.halt();
   await b.restart(a.rootKey);
   await world.until('b streams again', () => b.inSync(a));
-  await world.close();
 });
 
 test('status is served while the data is swapped and the barrier is closed', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   const seen: unknown[] = [];
   const { barrier } = b;
@@ -62,12 +67,10 @@ test('status is served while the data is swapped and the barrier is closed', asy
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   await enable(a, b);
   assert.deepEqual(seen, ['bootstrapping']);
-  await world.close();
 });
 
 test('a secondary that is enabled while the primary writes ends with the same Merkle root', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   for (let i = 0; i < 300; i++) await a.write(`old/${i}`, `v${i}`);
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
@@ -80,7 +83,7 @@ test('a secondary that is enabled while the primary writes ends with the same Me
       await new Promise((resolve) => setImmediate(resolve));
     }
   })();
-  await b.command((replication) => replication.enableSecondary({ ...CONNECT, token }));
+  await activate(b, token);
   await world.until('b streams', async () => (await b.status())['state'] === 'stream-wals');
   writing = false;
   await writer;
@@ -88,7 +91,6 @@ test('a secondary that is enabled while the primary writes ends with the same Me
   const verdict = await b.ledger.verify();
   assert.deepEqual(verdict.corrupted, []);
   assert.equal(verdict.root, a.ledger.head().root);
-  await world.close();
 });
 
 test('after a cut link the secondary catches up from the WAL alone', async () => {
@@ -96,10 +98,8 @@ test('after a cut link the secondary catches up from the WAL alone', async () =>
   world.network.cut(a.address, b.address);
   for (let i = 0; i < 50; i++) await a.write(`while-away/${i}`, 'x');
   await world.until('b noticed', async () => (await b.status())['connection_state'] === 'transient_failure');
-  world.network.heal(a.address, b.address);
-  await world.until('b is in sync', () => b.inSync(a));
+  await healAndSync(a, b);
   assert.equal((await b.status())['synchronizations'], 0);
-  await world.close();
 });
 
 test('a secondary whose connections were stable reconnects quickly, however often it lost one', async () => {
@@ -115,7 +115,6 @@ test('a secondary whose connections were stable reconnects quickly, however ofte
     await world.until('b is back', ready);
     assert.ok(clock.monotonic() - ended < RECONNECT_MS_MAX / 4, `${clock.monotonic() - ended} ms`);
   }
-  await world.close();
 });
 
 test('a half-open link is noticed by both sides and replaced', async () => {
@@ -125,7 +124,6 @@ test('a half-open link is noticed by both sides and replaced', async () => {
   world.network.release(a.address, b.address);
   await a.write('after', 'x');
   await world.until('b is in sync', () => b.inSync(a));
-  await world.close();
 });
 
 test('both sides survive crashes at any time and resume', async () => {
@@ -139,7 +137,6 @@ test('both sides survive crashes at any time and resume', async () => {
   await a.write('two', '2');
   await world.until('b is in sync', () => b.inSync(a));
   assert.equal((await b.status())['synchronizations'], 0);
-  await world.close();
 });
 
 test('a secondary that fell behind the retained WAL runs a Merkle sync, and fetches only the differences', async () => {
@@ -149,15 +146,13 @@ test('a secondary that fell behind the retained WAL runs a Merkle sync, and fetc
   await a.remove('seed/399');
   await a.ledger.truncateBefore(a.ledger.head().index);
   const before = world.network.bytesBetween(a.address, b.address);
-  world.network.heal(a.address, b.address);
-  await world.until('b is in sync', () => b.inSync(a));
+  await healAndSync(a, b);
   assert.equal((await b.status())['synchronizations'], 1);
   assert.equal(await b.read('seed/399'), undefined);
   assert.equal(await b.read('seed/7'), 'changed');
   const spent = world.network.bytesBetween(a.address, b.address) - before;
   // 31 keys of 431 differ: far less than the whole is sent.
   assert.ok(spent < 40_000, `${spent} bytes for 31 keys`);
-  await world.close();
 });
 
 test('commands are refused in the wrong role and change nothing', async () => {
@@ -178,7 +173,6 @@ test('commands are refused in the wrong role and change nothing', async () => {
     refused(400, /path disabled/),
   );
   await world.until('both go on', () => b.inSync(a));
-  await world.close();
 });
 
 test('a secondary appends nothing of its own', async () => {
@@ -197,14 +191,10 @@ test('a secondary appends nothing of its own', async () => {
     /path disabled/,
     'nor after a restart',
   );
-  await world.close();
 });
 
 test('a cluster that waits for its initial sync appends nothing, because it would be lost', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
-  const b = await world.cluster('b');
-  await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
+  const { a, b } = await unpaired();
   await enableAndCut(a, b);
   const put = () => b.barrier.transact(async (tx) => tx.put('shared/test/x', new Uint8Array(1)));
   assert.equal((await b.status())['mode'], 'bootstrapping');
@@ -213,12 +203,10 @@ test('a cluster that waits for its initial sync appends nothing, because it woul
   await b.restart();
   assert.equal((await b.status())['mode'], 'bootstrapping');
   await assert.rejects(put(), /path disabled/, 'nor after a restart');
-  await world.close();
 });
 
 test("a cluster's own entries survive the data swap, however many there are", async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   const own = Array.from({ length: 450 }, (_, i) => `own/test/${i}`);
   await b.barrier.transact(async (tx) => {
@@ -228,16 +216,14 @@ test("a cluster's own entries survive the data swap, however many there are", as
   await enable(a, b);
   const kept = await b.barrier.read((tx) => tx.scan('own/test/', 1000));
   assert.deepEqual(new Set(kept), new Set(own));
-  await world.close();
 });
 
 test('of two concurrent promote commands one succeeds', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.halt();
   const orders = await Promise.allSettled([promote(b), promote(b)]);
   assert.deepEqual(orders.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
   assert.equal(b.ledger.epochs().length, 2);
-  await world.close();
 });
 
 test('a secondary that found damage is not promoted until it is repaired', async () => {
@@ -252,7 +238,6 @@ test('a secondary that found damage is not promoted until it is repaired', async
   await world.until('b is repaired', () => !b.ledger.integrity.isDamaged);
   await promote(b);
   assert.equal(await b.read('seed/3'), 'value 3');
-  await world.close();
 });
 
 test('a secondary whose disk changed data finds it in a check and repairs itself from its primary', async () => {
@@ -275,7 +260,6 @@ test('a secondary whose disk changed data finds it in a check and repairs itself
   const again = await b.command((replication) => replication.merkleCheck());
   assert.equal(corruptedRoot(again), false);
   assert.equal(again.warnings, undefined);
-  await world.close();
 });
 
 test('a primary with a slow secondary keeps its WAL within its bound, and the secondary still catches up', async () => {
@@ -283,10 +267,8 @@ test('a primary with a slow secondary keeps its WAL within its bound, and the se
   world.network.cut(a.address, b.address);
   for (let i = 0; i < 300; i++) await a.write(`much/${i}`, 'x'.repeat(200));
   await world.until('the log is trimmed', () => a.ledger.oldest() > 100);
-  world.network.heal(a.address, b.address);
-  await world.until('b is in sync', () => b.inSync(a));
+  await healAndSync(a, b);
   assert.equal((await b.status())['synchronizations'], 1);
-  await world.close();
 });
 
 test('concurrent operator commands leave each cluster in exactly one role', async () => {
@@ -309,7 +291,6 @@ test('concurrent operator commands leave each cluster in exactly one role', asyn
     await cluster.restart(a.rootKey);
     assert.equal(cluster.replication.drMode(), mode, 'memory and disk agree');
   }
-  await world.close();
 });
 
 test('a secondary that needs a damaged WAL entry catches up by a Merkle sync', async () => {
@@ -320,8 +301,7 @@ test('a secondary that needs a damaged WAL entry catches up by a Merkle sync', a
     damageRecord(a.disk, b.ledger.head().index + behind);
     await a.crash();
     await a.restart();
-    world.network.heal(a.address, b.address);
-    await world.until('b is in sync', () => b.inSync(a));
+    await healAndSync(a, b);
     assert.equal((await b.status())['synchronizations'], 1);
     await world.close();
   }

@@ -30,7 +30,6 @@ test('a cluster that knows of its successor is not promoted beside it, and follo
   await demote(b);
   await promote(a);
   assert.equal((await a.status())['role'], 'primary', 'who has followed since is a secondary like any other');
-  await world.close();
 });
 
 test('a cluster that does not know of its successor is fenced by it before it serves', async () => {
@@ -46,7 +45,6 @@ test('a cluster that does not know of its successor is fenced by it before it se
   await demote(a);
   await follow(b, a, 'a');
   assert.equal(await a.read('only here'), 'x');
-  await world.close();
 });
 
 test('a lost successor is replaced with force, and stops when it returns', async () => {
@@ -64,7 +62,6 @@ test('a lost successor is replaced with force, and stops when it returns', async
   assert.equal((await a.status())['role'], 'primary');
   await demote(b);
   await follow(a, b, 'b-again');
-  await world.close();
 });
 
 test('the secondaries of an earlier epoch report at once that they know of no other primary, and need new tokens', async () => {
@@ -77,5 +74,4 @@ test('the secondaries of an earlier epoch report at once that they know of no ot
   await a.write('second epoch', 'x');
   await world.until('b is told', async () => (await b.status())['last_error'] === TEXT.ofEarlierEpoch);
   await follow(a, b, 'b');
-  await world.close();
 });

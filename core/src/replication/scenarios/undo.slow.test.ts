@@ -44,14 +44,13 @@ test('a demotion that fails to commit leaves a primary that writes and ships, al
 });
 
 test('a demotion that can be neither stored nor cancelled keeps writes stopped until it is repeated', async () => {
-  const { world, a } = await pairInSync();
+  const { a } = await pairInSync();
   await failDemotion(a, (number) => number > 1);
   await assert.rejects(a.write('after', 'x'), /demote it again/);
   await a.command((replication) => replication.recover());
   await assert.rejects(a.write('after', 'x'), /demote it again/);
   await a.command((replication) => replication.demote());
   assert.equal((await a.status())['role'], 'idle');
-  await world.close();
 });
 
 test('a promotion that fails to commit leaves a secondary that follows', async () => {
@@ -63,7 +62,6 @@ test('a promotion that fails to commit leaves a secondary that follows', async (
   await world.until('b has it', () => b.inSync(a));
   await promote(b);
   assert.equal(await b.read('after'), 'x');
-  await world.close();
 });
 
 test('a secondary whose disable fails to commit keeps following', async () => {
@@ -76,5 +74,4 @@ test('a secondary whose disable fails to commit keeps following', async () => {
   assert.equal((await b.status())['role'], 'secondary');
   await a.write('after', 'x');
   await world.until('b has it', () => b.inSync(a));
-  await world.close();
 });

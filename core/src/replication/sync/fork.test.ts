@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk } from '../../storage/engine/memory.ts';
-import { follow, pairInSync, promote } from '../testing/pair.ts';
-import { World } from '../testing/world.ts';
+import { alone, follow, pairInSync, promote } from '../testing/pair.ts';
 import type { SyncClient } from './client.ts';
 import { findFork, hashAt } from './fork.ts';
 
 test('the last hash of an epoch is known at any age, but no other hash outside the retained WAL', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await promote(b);
   for (let i = 0; i < 5; i++) await b.write(`more/${i}`, 'x');
@@ -35,7 +34,6 @@ test('the last hash of an epoch is known at any age, but no other hash outside t
     undefined,
     'in a repair the epochs may be those of somebody else',
   );
-  await world.close();
 });
 
 for (const log of ['whole', 'cut off right at the fork'] as const) {
@@ -69,12 +67,10 @@ async function partedLogs(log: 'whole' | 'cut off right at the fork'): Promise<v
   );
   assert.equal(await back.read('acknowledged/0'), 'x');
   assert.equal(await back.read('beside/0'), undefined);
-  await world.close();
 }
 
 test("a fork before the peer's oldest known entry is not guessed", async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   for (let i = 0; i < 12; i++) await a.write(`k/${i}`, 'x');
   const limit = a.ledger.head().index;
   // The peer diverges somewhere before the last four WAL entries, which are all that it retains.
@@ -84,12 +80,10 @@ test("a fork before the peer's oldest known entry is not guessed", async () => {
   };
   const questions = { request } as unknown as SyncClient;
   assert.equal(await findFork(a.ledger, questions, limit), undefined);
-  await world.close();
 });
 
 test('a WAL entry that the peer has trimmed is not mistaken for one that it never had', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   for (let i = 0; i < 12; i++) await a.write(`k/${i}`, 'x');
   const limit = a.ledger.head().index;
   // After truncation the last hash of each epoch stays known: here that of the WAL entry before the last one.
@@ -98,5 +92,4 @@ test('a WAL entry that the peer has trimmed is not mistaken for one that it neve
     return { kind: 'hash-answer', id: 1, hash };
   };
   assert.equal(await findFork(a.ledger, { request } as unknown as SyncClient, limit), undefined);
-  await world.close();
 });

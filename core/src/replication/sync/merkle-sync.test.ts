@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SYNC_ROUNDS_MAX } from '../../base/limits.ts';
 import { createScope } from '../../base/scope.ts';
-import { type Cluster, World } from '../testing/world.ts';
+import { alone } from '../testing/pair.ts';
+import type { Cluster } from '../testing/world.ts';
 import type { SyncClient } from './client.ts';
 import type { SyncRequest, SyncResponse } from './frames.ts';
 import { NotConverging, runSync } from './merkle-sync.ts';
@@ -27,8 +28,7 @@ function askOf(primary: Cluster, change: (answer: SyncResponse) => Promise<SyncR
 }
 
 async function twoHistories() {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   for (let i = 0; i < 20; i++) await a.write(`k/${i}`, `of a ${i}`);
   for (let i = 10; i < 30; i++) await b.write(`k/${i}`, `of b ${i}`);
@@ -45,7 +45,7 @@ async function twoHistories() {
 }
 
 test('a round whose WAL entries the primary no longer retains is followed by another one', async () => {
-  const { world, a, b, sync } = await twoHistories();
+  const { a, b, sync } = await twoHistories();
   let logs = 0;
   let heads = 0;
   const { head, rounds } = await sync(async (given) => {
@@ -59,12 +59,10 @@ test('a round whose WAL entries the primary no longer retains is followed by ano
   assert.deepEqual(head, a.ledger.head());
   assert.equal(b.ledger.repairing(), false);
   assert.equal(b.ledger.head().root, a.ledger.head().root);
-  await world.close();
 });
 
 test('progress counts every key once as found and once as applied, also in subtries that are fetched whole', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   for (let i = 0; i < 20; i++)
     await a.barrier.transact(async (tx) => tx.put(`local/k/${i}`, new Uint8Array(9)));
@@ -75,11 +73,10 @@ test('progress counts every key once as found and once as applied, also in subtr
   await runSync(b.env, options, createScope().signal);
   // What differs is the 20 keys, the keyring and the history of epochs; one key is dropped.
   assert.deepEqual([progress.total, progress.done], [23, 23]);
-  await world.close();
 });
 
 test("a sync that never reaches the primary's Merkle root is abandoned after a bounded number of rounds", async () => {
-  const { world, b, sync } = await twoHistories();
+  const { b, sync } = await twoHistories();
   let rounds = 0;
   await assert.rejects(
     sync(async (given) => {
@@ -91,5 +88,4 @@ test("a sync that never reaches the primary's Merkle root is abandoned after a b
   );
   assert.equal(rounds, 2 * SYNC_ROUNDS_MAX);
   assert.equal(b.ledger.repairing(), true);
-  await world.close();
 });

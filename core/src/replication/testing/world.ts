@@ -3,6 +3,7 @@
  * which advances only while a test waits for a condition.
  */
 
+import { getTestContext } from 'node:test';
 import { assert } from '../../base/assert.ts';
 import { text, toBase64Url, utf8 } from '../../base/bytes.ts';
 import type { Env } from '../../base/env.ts';
@@ -54,7 +55,7 @@ export class World {
     const cluster = new Cluster(this, name, options);
     await cluster.boot();
     await cluster.initialize();
-    this.clusters.push(cluster);
+    this.#add(cluster);
     return cluster;
   }
 
@@ -64,7 +65,7 @@ export class World {
     cluster.rootKey = rootKey;
     await cluster.boot();
     await cluster.unseal(rootKey);
-    this.clusters.push(cluster);
+    this.#add(cluster);
     return cluster;
   }
 
@@ -102,8 +103,14 @@ export class World {
     return token;
   }
 
+  /** Halts every cluster. The end of the test does that too, so only a test with several worlds calls it. */
   async close(): Promise<void> {
     for (const cluster of this.clusters) await this.settle(cluster.halt());
+  }
+
+  #add(cluster: Cluster): void {
+    const test = getTestContext();
+    if (this.clusters.push(cluster) === 1 && test && 'after' in test) test.after(() => this.close());
   }
 }
 

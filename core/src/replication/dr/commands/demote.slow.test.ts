@@ -6,8 +6,7 @@ import { DR, OPERATION_TOKEN, type Site, Sites } from '../../../testing/sites.ts
 test('a primary that is fenced just before it stops its writes refuses the switchover', async (t) => {
   const { sites, a, b } = await Sites.pair();
   await sites.settle(a.send('delete', 'sys/mounts/accounts'));
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   const { ledger } = a.vault.core.barrier;
   const fenced = Promise.withResolvers<void>();
   let isWaiting = false;

@@ -2,9 +2,22 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NoFreeSpace } from '../../../storage/engine/engine.ts';
 import { memoryEngine } from '../../../storage/engine/memory.ts';
-import { follow, pairInSync, promote } from '../../testing/pair.ts';
-import { restore, snapshotOf } from '../../testing/snapshot.ts';
-import { World } from '../../testing/world.ts';
+import { alone, follow, healAndFence, pairInSync, promote } from '../../testing/pair.ts';
+import { restore, type Snapshot, snapshotOf } from '../../testing/snapshot.ts';
+import { type Cluster, type ClusterOptions, World } from '../../testing/world.ts';
+
+/** A new machine with keys of its own, which is restored from a snapshot of the lineage of `a`, and unsealed. */
+async function restoredFrom(
+  a: Cluster,
+  snapshot: Snapshot,
+  name: string,
+  options?: ClusterOptions,
+): Promise<Cluster> {
+  const cluster = await a.world.cluster(name, options);
+  await restore(cluster, snapshot, true);
+  await cluster.unseal(a.rootKey);
+  return cluster;
+}
 
 test('a primary goes back to its snapshot, its secondary follows, and what the snapshot lacks is kept', async () => {
   const { world, a, b } = await pairInSync();
@@ -28,7 +41,6 @@ test('a primary goes back to its snapshot, its secondary follows, and what the s
   await a.write('after', 'y');
   await world.until('b streams', () => b.inSync(a));
   assert.equal(a.replication.fenced(), false);
-  await world.close();
 });
 
 test('repeated restores of a snapshot never make a secondary think that the primary lost WAL entries', async () => {
@@ -47,7 +59,6 @@ test('repeated restores of a snapshot never make a secondary think that the prim
   assert.equal(a.replication.fenced(), false);
   await promote(b);
   await world.until('a is fenced', () => a.replication.fenced());
-  await world.close();
 });
 
 test('a primary that was restored while its successor could not reach it is fenced at the first contact', async () => {
@@ -61,14 +72,12 @@ test('a primary that was restored while its successor could not reach it is fenc
     await restore(a, snapshot);
     await a.write('beside', value);
   }
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   assert.equal(b.replication.fenced(), false);
   await a.command((replication) => replication.demote());
   await follow(b, a, 'a');
   assert.equal(await a.read('by/the/successor'), 'y');
   assert.ok((await a.replication.strandedSets()).length > 0);
-  await world.close();
 });
 
 test('a former primary refuses a snapshot of its successor: it would be a second primary', async () => {
@@ -84,7 +93,6 @@ test('a former primary refuses a snapshot of its successor: it would be a second
   await a.command((replication) => replication.disable());
   await restore(a, snapshot);
   assert.equal(await a.read('by/the/successor'), 'y');
-  await world.close();
 });
 
 test('a server rebuilt from a snapshot stops when a secondary of that time has newer data', async () => {
@@ -101,20 +109,16 @@ test('a server rebuilt from a snapshot stops when a secondary of that time has n
   await world.until('it is fenced', () => rebuilt.replication.fenced());
   await promote(b);
   assert.equal(await b.read('acknowledged'), 'x');
-  await world.close();
 });
 
 test('a server rebuilt from the latest snapshot is the primary of its secondaries again', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.crash();
-  const rebuilt = await world.cluster('a', { seed: 'another machine' });
-  await restore(rebuilt, snapshot, true);
-  await rebuilt.unseal(a.rootKey);
+  const rebuilt = await restoredFrom(a, snapshot, 'a', { seed: 'another machine' });
   await rebuilt.write('more', 'x');
   await world.until('b follows', () => b.inSync(rebuilt));
   assert.equal(rebuilt.replication.fenced(), false);
-  await world.close();
 });
 
 test('a copy at the address of its original takes none of its secondaries until it replaces it', async () => {
@@ -133,15 +137,12 @@ test('a copy at the address of its original takes none of its secondaries until 
   assert.deepEqual([b.ledger.head(), copy.replication.fenced()], [followed, false]);
   await copy.command((replication) => replication.replaceOriginal());
   await world.until('b follows', () => b.inSync(copy));
-  await world.close();
 });
 
 test('a copy that is restored at another address does not serve beside the living primary', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
-  const c = await world.cluster('c');
-  await restore(c, snapshot, true);
-  await c.unseal(a.rootKey);
+  const c = await restoredFrom(a, snapshot, 'c');
   assert.equal(c.replication.fenced(), true);
   await assert.rejects(c.write('beside', 'x'));
   const { fenced, serving, verdict } = await c.status();
@@ -157,14 +158,11 @@ test('a copy that is restored at another address does not serve beside the livin
   assert.equal(c.replication.fenced(), true, 'a restart changes nothing');
   await c.command((replication) => replication.demote());
   await follow(a, c, 'c');
-  await world.close();
 });
 
 test('a standalone copy leaves the replication set by force, and the running primary keeps serving', async () => {
-  const { world, a } = await pairInSync();
-  const c = await world.cluster('c');
-  await restore(c, await snapshotOf(a), true);
-  await c.unseal(a.rootKey);
+  const { a } = await pairInSync();
+  const c = await restoredFrom(a, await snapshotOf(a), 'c');
   await assert.rejects(
     c.command((replication) => replication.disable()),
     /"a" \(https:\/\/a\.test:8200\) is the primary/,
@@ -173,35 +171,28 @@ test('a standalone copy leaves the replication set by force, and the running pri
   await c.write('alone', 'x');
   await a.write('on', 'x');
   assert.equal(a.replication.fenced(), false);
-  await world.close();
 });
 
 test('a copy at another address learns of the secondary that was promoted in place of the lost primary', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.crash();
   await promote(b);
-  const c = await world.cluster('c');
-  await restore(c, snapshot, true);
-  await c.unseal(a.rootKey);
+  const c = await restoredFrom(a, snapshot, 'c');
   assert.equal(c.replication.fenced(), true);
   assert.equal(b.replication.fenced(), false);
-  await world.close();
 });
 
 test('a copy at another address serves when no cluster of the replication set responds', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   const snapshot = await snapshotOf(a);
   await a.crash();
   await b.crash();
-  const c = await world.cluster('c');
-  await restore(c, snapshot, true);
-  await c.unseal(a.rootKey);
+  const c = await restoredFrom(a, snapshot, 'c');
   await c.write('on', 'x');
   await c.halt();
   await c.restart(a.rootKey);
   assert.equal(c.replication.fenced(), false);
-  await world.close();
 });
 
 test('a primary that was down while its copy began to serve is fenced before it acknowledges anything', async () => {
@@ -212,9 +203,7 @@ test('a primary that was down while its copy began to serve is fenced before it 
     await world.until('b has it', () => b.inSync(a));
     await a.crash();
     if (alone) await b.crash();
-    const c = await world.cluster('c');
-    await restore(c, snapshot, true);
-    await c.unseal(a.rootKey);
+    const c = await restoredFrom(a, snapshot, 'c');
     const epoch = c.ledger.epochs().at(-1);
     assert.deepEqual([epoch?.counter, epoch?.clusterId], [2, c.clusterId]);
     await c.write('of/the/copy', 'y');
@@ -240,9 +229,7 @@ test('a secondary that was away keeps what an old snapshot of its primary lacks,
   await world.until('b has it', () => b.inSync(a));
   await a.crash();
   await b.crash();
-  const rebuilt = await world.cluster('a', { seed: 'another machine' });
-  await restore(rebuilt, snapshot, true);
-  await rebuilt.unseal(a.rootKey);
+  const rebuilt = await restoredFrom(a, snapshot, 'a', { seed: 'another machine' });
   await rebuilt.write('on', 'y');
   await b.restart(a.rootKey);
   await world.until('b follows', () => b.inSync(rebuilt));
@@ -250,7 +237,6 @@ test('a secondary that was away keeps what an old snapshot of its primary lacks,
   const [set] = await b.replication.strandedSets();
   assert.deepEqual([set?.records, set?.complete], [3, true]);
   assert.equal((await b.status())['stranded_sets'], 1);
-  await world.close();
 });
 
 test('a copy learns of the successor of its original, also when the original follows that one by now', async () => {
@@ -262,13 +248,10 @@ test('a copy learns of the successor of its original, also when the original fol
   await follow(b, a, 'a');
   await b.halt();
   await b.restart(a.rootKey);
-  const c = await world.cluster('c');
-  await restore(c, snapshot, true);
-  await c.unseal(a.rootKey);
+  const c = await restoredFrom(a, snapshot, 'c');
   await world.until('the copy is fenced', () => c.replication.fenced());
   assert.equal(b.replication.fenced(), false);
   assert.equal(((await c.status())['serving'] as { api_address: string }).api_address, 'https://b.test:8200');
-  await world.close();
 });
 
 test('a copy that could not reach the living primary stops it as soon as both see each other', async () => {
@@ -281,8 +264,7 @@ test('a copy that could not reach the living primary stops it as soon as both se
   await c.write('of/the/copy', 'y');
   await a.write('meanwhile', 'x');
   await world.until('b has it', () => b.inSync(a));
-  world.network.heal(a.address, c.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, c);
   assert.equal(c.replication.fenced(), false);
   await a.command((replication) => replication.demote());
   await follow(c, a, 'a');
@@ -291,7 +273,6 @@ test('a copy that could not reach the living primary stops it as soon as both se
   await c.restart(a.rootKey);
   assert.equal(c.replication.fenced(), false);
   assert.equal(c.ledger.epochs().length, 2, 'a restart opens no other epoch');
-  await world.close();
 });
 
 test('a primary that returns while its copy is probing stops the copy', async () => {
@@ -310,26 +291,20 @@ test('a primary that returns while its copy is probing stops the copy', async ()
   assert.equal(c.ledger.epochs().length, 1);
   await a.write('on', 'x');
   await world.until('b follows', () => b.inSync(a));
-  await world.close();
 });
 
 test('the snapshot of a secondary makes a secondary without a primary, which can be promoted', async () => {
   const { world, a, b } = await pairInSync();
   const snapshot = await snapshotOf(b);
-  const fresh = await world.cluster('fresh');
-  await restore(fresh, snapshot, true);
-  await fresh.unseal(a.rootKey);
+  const fresh = await restoredFrom(a, snapshot, 'fresh');
   assert.equal(fresh.replication.drMode(), 'secondary');
   await a.write('on', 'x');
   await world.until('the original still follows', () => b.inSync(a));
   await b.crash();
-  const rebuilt = await world.cluster('b', { seed: 'another machine' });
-  await restore(rebuilt, snapshot, true);
-  await rebuilt.unseal(a.rootKey);
+  const rebuilt = await restoredFrom(a, snapshot, 'b', { seed: 'another machine' });
   await promote(rebuilt);
   assert.equal(await rebuilt.read('seed/1'), 'value 1');
   await world.until('the old primary is fenced', () => a.replication.fenced());
-  await world.close();
 });
 
 test('other keys need force, a changed seal is refused, a secondary refuses, and nothing changes', async () => {
@@ -348,12 +323,10 @@ test('other keys need force, a changed seal is refused, a secondary refuses, and
     heads,
   );
   assert.equal(await other.read('mine'), 'x');
-  await world.close();
 });
 
 test('a restore that is cut off by a crash left everything as it was, or is done', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   await a.write('k', 'old');
   const snapshot = await snapshotOf(a);
   await a.write('k', 'new');
@@ -364,7 +337,6 @@ test('a restore that is cut off by a crash left everything as it was, or is done
   assert.ok(['old', 'new'].includes((await a.read('k')) ?? ''));
   await a.write('k', 'newer');
   assert.equal(await a.read('k'), 'newer');
-  await world.close();
 });
 
 test('a restore whose swap is refused leaves neither staged data nor a stranded set', async () => {
@@ -387,5 +359,4 @@ test('a restore whose swap is refused leaves neither staged data nor a stranded 
   await assert.rejects(restore(a, snapshot), /no room/);
   assert.deepEqual([await a.read('later'), await a.replication.strandedSets()], ['x', []]);
   await world.until('the staged data is gone', () => a.disk.rows.get('g/2/head') === undefined);
-  await world.close();
 });

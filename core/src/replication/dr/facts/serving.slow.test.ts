@@ -1,8 +1,16 @@
 /** Tests what the status tells an operator who has to choose the right cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { enable, enableAndCut, follow, pairInSync, promote } from '../../testing/pair.ts';
-import { type Cluster, World } from '../../testing/world.ts';
+import {
+  addSecondary,
+  alone,
+  enableAndCut,
+  follow,
+  healAndFence,
+  pairInSync,
+  promote,
+} from '../../testing/pair.ts';
+import type { Cluster } from '../../testing/world.ts';
 
 type Block = Readonly<Record<string, unknown>>;
 
@@ -28,8 +36,7 @@ async function replaced() {
   const { world, a, b } = pair;
   world.network.cut(a.address, b.address);
   await promote(b);
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   return pair;
 }
 
@@ -51,7 +58,6 @@ test('both sides of a pair name the primary, and the secondary reports since whe
   assertHas(await member(b, 'serving'), SITE_A);
   assert.ok(Number((await b.status())['seconds_since_contact']) >= 29);
   assert.equal((await b.status())['contact_address'], 'https://a.test:8201');
-  await world.close();
 });
 
 test('a replaced primary names its successor, after a restart and a demotion as well', async () => {
@@ -78,7 +84,6 @@ test('a replaced primary names its successor, after a restart and a demotion as 
     String(outlook['summary']),
     /"b" \(https:\/\/b\.test:8200\) was last seen .* it stops serving/,
   );
-  await world.close();
 });
 
 test('a replaced primary stays in contact with its successor', async () => {
@@ -86,7 +91,6 @@ test('a replaced primary stays in contact with its successor', async () => {
   await world.env.clock.advance(120_000);
   const seconds = Number((await member(a, 'serving'))['seconds_since_heard']);
   assert.ok(seconds < 60, `${seconds} s`);
-  await world.close();
 });
 
 test('nobody serves after a demotion, and a promotion of the secondary loses nothing', async () => {
@@ -103,7 +107,6 @@ test('nobody serves after a demotion, and a promotion of the secondary loses not
     missing_seconds: 0,
     loses_nothing: true,
   });
-  await world.close();
 });
 
 test('a secondary says which cluster its promotion stops, and what would be missing', async () => {
@@ -121,17 +124,14 @@ test('a secondary says which cluster its promotion stops, and what would be miss
   });
   assert.ok(Number(outlook['missing_seconds']) >= 19);
   assert.equal(outlook['loses_nothing'], false);
-  await world.close();
 });
 
 test('a primary is protected while a secondary is connected and caught up', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   const protection = () => member(a, 'protection');
   assertHas(await protection(), { protected: false, known: 0, connected: 0, unconfirmed_records: null });
-  const b = await world.cluster('b');
-  await enable(a, b);
+  const b = await addSecondary(a, 'b');
   assertHas(await protection(), {
     protected: true,
     known: 1,
@@ -149,39 +149,33 @@ test('a primary is protected while a secondary is connected and caught up', asyn
   assertHas(await protection(), { protected: false, unconfirmed_records: 2 });
   const [row] = (await a.status())['secondaries'] as readonly { lag_records: number }[];
   assert.equal(row?.lag_records, 2, 'the table says the same');
-  await world.close();
 });
 
 test('the details of one primary are not shown for the next', async () => {
-  const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const { a, b } = await pairInSync();
+  const c = await addSecondary(a, 'c');
   await a.command((replication) => replication.demote());
   await promote(b);
   await follow(b, c, 'c');
   assertHas(await member(c, 'serving'), { cluster_name: 'b', cluster_id: 'cluster-b', epoch: 2 });
-  await world.close();
 });
 
 test('what was lost is null, not 0, when nobody announced an index', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await promote(a);
   assert.equal((await member(a, 'last_promotion'))['known_lost_records'], null);
   await b.halt();
-  await world.close();
 });
 
 test('the lag of data that is being fetched for the first time is not known', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { world, a } = await alone();
   const b = await world.cluster('b');
   for (let i = 0; i < 50; i++) await b.write(`own/${i}`, 'x');
   await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
   await enableAndCut(a, b);
   assert.equal((await b.status())['lag_records'], null);
   assertHas(await member(b, 'if_promoted'), { possible: 'no', missing_records: null });
-  await world.close();
 });
 
 test('a status that a demotion overtakes shows mode and role of one moment', async (t) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { Refusal } from '../../../base/refusal.ts';
-import { enable, pairInSync, promote } from '../../testing/pair.ts';
+import { addSecondary, healAndFence, pairInSync, promote } from '../../testing/pair.ts';
 import { SlowDisk } from '../../testing/slow-disk.ts';
 import type { Cluster } from '../../testing/world.ts';
 
@@ -37,7 +37,6 @@ test('a write that arrives while the fence is being persisted is refused, whatev
   await world.until('a is fenced', () => a.replication.fenced());
   // The jobs of an active cluster end with a change of role.
   await world.until('its jobs are ended', () => a.changes.includes('fenced'));
-  await world.close();
 });
 
 test('status does not say fenced while a write is under way', async () => {
@@ -64,14 +63,12 @@ test('status does not say fenced while a write is under way', async () => {
   assert.equal(await world.settle(write), 'written');
   await world.until('a is fenced', () => a.replication.fenced());
   assert.equal(await put(a, 'later'), 'refused');
-  await world.close();
 });
 
 test('concurrent callers learn of the fence only once it holds', async () => {
   const disk = new SlowDisk();
   const { world, a, b } = await pairInSync({ a: { engine: (memory) => disk.engine(memory) } });
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   for (const other of [b, c]) world.network.cut(a.address, other.address);
   await promote(b);
   disk.hold();
@@ -86,20 +83,17 @@ test('concurrent callers learn of the fence only once it holds', async () => {
   disk.release();
   await world.until('c is told', told);
   assert.equal(a.replication.fenced(), true);
-  await world.close();
 });
 
 test('a fence that cannot be stored still holds until the process exits', async () => {
-  const { world, a, b } = await successionUnseen();
+  const { a, b } = await successionUnseen();
   const full = async () => {
     throw new Refusal(503, 'disk full');
   };
   mock.method(a.barrier, 'transact', full, { times: 1 });
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   assert.equal(await put(a, 'more'), 'refused');
   assert.equal((await a.status())['role'], 'fenced');
-  await world.close();
 });
 
 test('a demotion that fails while the fence is raised does not let writes pass again', async () => {
@@ -122,5 +116,4 @@ test('a demotion that fails while the fence is raised does not let writes pass a
   assert.equal(a.replication.fenced(), true);
   assert.equal(await put(a, 'more'), 'refused');
   disk.release();
-  await world.close();
 });

@@ -4,13 +4,20 @@ import { mock, test } from 'node:test';
 import { STARTUP_CHECK_MS_MAX } from '../../../base/limits.ts';
 import { MemoryDisk } from '../../../storage/engine/memory.ts';
 import type { Connection, ReplicationNetwork } from '../../link/network.ts';
-import { enable, follow, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import {
+  addSecondary,
+  enable,
+  follow,
+  healAndFence,
+  pairInSync,
+  promote,
+  updatePrimary,
+} from '../../testing/pair.ts';
 import { CONNECT, World } from '../../testing/world.ts';
 
 async function threeInSync() {
   const pair = await pairInSync();
-  const c = await pair.world.cluster('c');
-  await enable(pair.a, c);
+  const c = await addSecondary(pair.a, 'c');
   // Each secondary is told where the others are.
   await pair.world.env.clock.advance(3000);
   return { ...pair, c };
@@ -34,7 +41,6 @@ test('a secondary that waits for a dead primary learns of the one that was promo
   await follow(b, c, 'c');
   assert.equal((await c.status())['role'], 'secondary');
   await promote(c);
-  await world.close();
 });
 
 test('a fenced primary tells its secondaries who took its place', async () => {
@@ -44,7 +50,6 @@ test('a fenced primary tells its secondaries who took its place', async () => {
   await world.until('a is fenced', () => a.replication.fenced());
   await world.until('c has learned of b', async () => (await c.status())['role'] === 'replaced');
   assert.equal(((await c.status())['serving'] as { api_address: string }).api_address, 'https://b.test:8200');
-  await world.close();
 });
 
 test('of two secondaries that were promoted in place of one primary one stops as soon as they see each other', async () => {
@@ -70,7 +75,7 @@ test('of two secondaries that were promoted in place of one primary one stops as
 });
 
 test('a promoted secondary accepts writes in a new epoch with a new data key', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   const term = b.barrier.keyStatus().term;
   await a.halt();
   const answer = await promote(b);
@@ -84,7 +89,6 @@ test('a promoted secondary accepts writes in a new epoch with a new data key', a
   assert.equal(await b.read('seed/1'), 'value 1');
   const status = await b.status();
   assert.deepEqual(status['known_secondaries'], []);
-  await world.close();
 });
 
 test('an old primary is fenced as soon as the promoted cluster reaches it', async () => {
@@ -93,8 +97,7 @@ test('an old primary is fenced as soon as the promoted cluster reaches it', asyn
   await promote(b);
   await a.write('split', 'brain');
   assert.equal(a.replication.fenced(), false);
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   await assert.rejects(
     a.barrier.transact(async (tx) => tx.put('shared/test/more', new Uint8Array(1))),
     /fenced/,
@@ -110,7 +113,6 @@ test('an old primary is fenced as soon as the promoted cluster reaches it', asyn
     a.barrier.transact(async (tx) => tx.put('shared/test/more', new Uint8Array(1))),
     /fenced/,
   );
-  await world.close();
 });
 
 test('an old primary learns of its successor, whatever that one did before it could notify it', async () => {
@@ -135,17 +137,14 @@ test('an old primary learns of its successor, whatever that one did before it co
 
 test('an old primary learns of a successor that was given another primary in between', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   world.network.cut(a.address, b.address);
   world.network.cut(a.address, c.address);
   await promote(b);
   await follow(b, c, 'c-of-b');
   await b.command((replication) => replication.demote());
   await promote(c);
-  world.network.heal(a.address, c.address);
-  await world.until('a is fenced', () => a.replication.fenced());
-  await world.close();
+  await healAndFence(a, c);
 });
 
 test('an old primary that was down while another was promoted is fenced before it acknowledges anything', async () => {
@@ -159,13 +158,11 @@ test('an old primary that was down while another was promoted is fenced before i
   assert.equal(a.replication.fenced(), true, 'already when its start is over');
   await assert.rejects(a.write('late', 'v'), /refuses writes/);
   assert.ok(a.ledger.head().index < index, 'and nothing was written by itself');
-  await world.close();
 });
 
 test('an old primary that has learned of its successor waits for no other secondary', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await c.crash();
   await a.crash();
   await promote(b);
@@ -173,7 +170,6 @@ test('an old primary that has learned of its successor waits for no other second
   await a.restart();
   assert.equal(a.replication.fenced(), true);
   assert.ok(world.env.clock.monotonic() - begun < STARTUP_CHECK_MS_MAX);
-  await world.close();
 });
 
 test('a primary whose secondaries are down starts within the limit, and one that reaches them does not wait for it', async () => {
@@ -197,7 +193,6 @@ test('a primary whose secondaries are down starts within the limit, and one that
   begun = world.env.clock.monotonic();
   await a.restart();
   assert.ok(world.env.clock.monotonic() - begun < 100, 'an activation that nobody used is not waited for');
-  await world.close();
 });
 
 test('a primary that was paused serves again as soon as its secondaries have answered', async () => {
@@ -208,7 +203,6 @@ test('a primary that was paused serves again as soon as its secondaries have ans
   const begun = world.env.clock.monotonic();
   await world.settle(settled);
   assert.ok(world.env.clock.monotonic() - begun < STARTUP_CHECK_MS_MAX, 'the secondary has answered');
-  await world.close();
 });
 
 test('a pause just before a primary restarts its role is not forgotten', async () => {
@@ -218,7 +212,6 @@ test('a pause just before a primary restarts its role is not forgotten', async (
   const settled = a.replication.settled();
   assert.ok(settled, 'it checks for a newer epoch');
   await world.settle(settled);
-  await world.close();
 });
 
 test('a connection that has ended is forgotten, and is not closed again', async () => {
@@ -253,11 +246,10 @@ test('a connection that has ended is forgotten, and is not closed again', async 
   await world.settle(a.replication.settled() ?? Promise.resolve());
   assert.deepEqual(closes.slice(0, before.length), before);
   assert.ok((closes[before.length] ?? 0) > 0, 'the living one was');
-  await world.close();
 });
 
 test('a planned failover reports that nothing is lost, and the old primary streams at once', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.write('last', 'words');
   await a.command((replication) => replication.demote());
   const status = await b.status();
@@ -271,11 +263,10 @@ test('a planned failover reports that nothing is lost, and the old primary strea
   await follow(b, a, 'a');
   assert.equal((await a.status())['synchronizations'], 0, 'the log alone was enough');
   assert.deepEqual(await a.replication.strandedSets(), []);
-  await world.close();
 });
 
 test("a promotion is not planned if the data differs from the primary's final state", async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await b.halt();
   // The entry and what the index knows of it.
@@ -289,13 +280,11 @@ test("a promotion is not planned if the data differs from the primary's final st
   await promote(b, true);
   const promotion = (await b.status())['last_promotion'] as Record<string, unknown>;
   assert.deepEqual([promotion['planned'], promotion['known_lost_records']], [false, 0]);
-  await world.close();
 });
 
 test('a secondary that is right before an epoch whose first WAL entry was trimmed runs a Merkle sync', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await world.until('b is in sync', () => b.inSync(a));
   await a.command((replication) => replication.demote());
   const end = a.ledger.head().index;
@@ -304,13 +293,11 @@ test('a secondary that is right before an epoch whose first WAL entry was trimme
   await b.ledger.truncateBefore(end + 2);
   await follow(b, c, 'c');
   assert.equal(c.ledger.head().hash, b.ledger.head().hash);
-  await world.close();
 });
 
 test('a demotion names the connected secondaries that have not confirmed its last WAL entry', async () => {
   const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   await world.until('c is in sync', () => c.inSync(a));
   world.network.hold(a.address, b.address);
   await a.write('last', 'words');
@@ -320,7 +307,6 @@ test('a demotion names the connected secondaries that have not confirmed its las
   assert.equal((await b.status())['primary_sealed'], false);
   assert.equal((await c.status())['primary_sealed'], true);
   assert.equal(await c.read('last'), 'words');
-  await world.close();
 });
 
 test('a promotion that loses announced WAL entries reports how many', async () => {
@@ -337,7 +323,6 @@ test('a promotion that loses announced WAL entries reports how many', async () =
   const lost = Math.max(0, (view as number) - (promotion['last_index'] as number));
   assert.equal(promotion['known_lost_records'], lost);
   assert.equal(answer.warnings?.length, lost > 0 ? 2 : 1);
-  await world.close();
 });
 
 test('ten failovers and failbacks with a writer lose no acknowledged write', async () => {
@@ -373,7 +358,6 @@ test('ten failovers and failbacks with a writer lose no acknowledged write', asy
     assert.deepEqual(await cluster.replication.strandedSets(), []);
   }
   assert.equal(primary.ledger.epochs().length, 11);
-  await world.close();
 });
 
 test('a primary whose disk went back in time is fenced by the secondary that is ahead of it', async () => {
@@ -391,7 +375,6 @@ test('a primary whose disk went back in time is fenced by the secondary that is 
   assert.equal(await b.read('acknowledged'), 'x');
   await back.command((replication) => replication.demote());
   await follow(b, back, 'a');
-  await world.close();
 });
 
 test('an old primary that learned of its successor, and whose disk is then rolled back, is fenced before it acknowledges anything', async () => {
@@ -407,7 +390,6 @@ test('an old primary that learned of its successor, and whose disk is then rolle
   assert.equal(back.replication.fenced(), true, 'when its start is over');
   await back.command((replication) => replication.demote());
   await follow(b, back, 'a');
-  await world.close();
 });
 
 test('a primary whose disk went back in time is fenced even when it has written past its secondary since', async () => {
@@ -425,5 +407,4 @@ test('a primary whose disk went back in time is fenced even when it has written 
   await promote(again);
   assert.equal(await again.read('acknowledged'), 'x');
   assert.equal(await again.read('beside/0'), undefined);
-  await world.close();
 });

@@ -60,8 +60,7 @@ test('synchronous mode uses no key that a rotation left unconfirmed, also after 
   await restart(sites, a);
   await refusesUse();
 
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.match((await a.write('transit/encrypt/k', PLAINTEXT)).text('data.ciphertext'), /^vault:v2:/);
   await sites.part(a, b);
   await restart(sites, a);
@@ -151,8 +150,7 @@ test('asynchronous mode waits for a connected secondary; without one it warns, a
   await restart(sites, a);
   assert.deepEqual((await unprotected(a)).sort(), ['sys/rotate', 'transit/keys/first', 'transit/keys/k']);
 
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.deepEqual(await unprotected(a), []);
 });
 
@@ -162,8 +160,7 @@ test('keys beyond the bound of notes are still named, and confirmed together', a
   for (let n = 0; n <= NOTES_MAX; n++) await a.write(`transit/keys/k${n}`);
   assert.equal(a.vault.core.replication.keys.unprotected().at(-1), 'further keys');
   assert.equal((await unprotected(a)).length, 21);
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.ok(a.vault.core.replication.keys.isIdle);
 });
 

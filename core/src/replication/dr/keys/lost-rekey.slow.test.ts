@@ -60,8 +60,7 @@ const withLostRekey = () => failedOver(async (sites, a) => (await rekey(sites, a
 
 test('synchronous mode refuses a rekey while a secondary is unreachable, and keeps the progress', async () => {
   const { sites, a, b } = await Sites.pair({ durability: 1 });
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   const nonce = (await sites.settle(a.write('sys/rekey/init', ONE))).text('nonce');
   const share = () => sites.settle(a.send('update', 'sys/rekey/update', { key: a.keys.unseal, nonce }));
   sites.network.hold(a.address, c.address);
@@ -93,8 +92,7 @@ test('otherwise start, result, verification and readiness say which cluster need
   assert.ok(await opens(sites, a, keys));
   await sites.env.clock.advance(11_000);
   assert.match(await rekeyCheck(a), KEEP);
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.equal(await rekeyCheck(a), '');
 });
 
@@ -213,8 +211,7 @@ test("after a rekey on both sides, only a quorum of the primary's shares can pro
 
 test('another secondary that got the lost rekey stops as well, and can carry it over', async () => {
   const { sites, a, b, clock } = await Sites.pair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   await sites.part(a, b);
   const { keys } = await rekey(sites, a, [a.keys.unseal]);
   await sites.part(a, c);
@@ -265,8 +262,7 @@ test('a secondary takes the shares of a restore, and synchronous mode uses no re
   await restore(sites, a, snapshot);
   const encrypt = () => sites.settle(a.send('update', 'transit/encrypt/k', { plaintext: '' }));
   assert.equal((await encrypt()).status, 503);
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.equal((await encrypt()).status, 200);
   assert.equal(await rekeyCheck(a), '');
   assert.ok(await opens(sites, b, [a.keys.unseal]));

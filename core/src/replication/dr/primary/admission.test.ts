@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ABILITIES } from '../../link/program.ts';
+import { EMPTY_HELLO } from '../../testing/frames.ts';
 import type { KnownSecondary } from '../known-secondaries.ts';
 import { NO_HEAD } from '../protocol/greeting.ts';
 import type { Hello } from '../protocol/handshake.ts';
@@ -11,20 +12,13 @@ const E2 = { counter: 2, id: 'e2', clusterId: 'B', fromIndex: 5, fromHash: NO_HE
 const head = { ...NO_HEAD, index: 10 };
 const ROW: KnownSecondary = { id: 'b', pin: 'p', created: 0, expires: 1000, usedBy: undefined };
 const HELLO: Hello = {
-  kind: 'hello',
-  version: 5,
+  ...EMPTY_HELLO,
   software: '0.6.0',
-  abilities: ABILITIES,
-  purpose: 'follow',
   setId: 'set',
   clusterId: 'B',
-  instanceId: 'i',
   secondaryId: 'b',
   epochs: [E1],
   head,
-  time: 0,
-  apiAddress: '',
-  clusterAddresses: [],
 };
 const OLDER = { abilities: { ...ABILITIES, features: ['namespaces'] } };
 const FACTS: AdmissionFacts = {

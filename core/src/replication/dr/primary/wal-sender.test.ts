@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createScope } from '../../../base/scope.ts';
-import { ABILITIES } from '../../link/program.ts';
 import { Session } from '../../skeleton/session.ts';
 import { FileServer } from '../../sync/file-server.ts';
-import { World } from '../../testing/world.ts';
+import { EMPTY_HELLO } from '../../testing/frames.ts';
+import { alone } from '../../testing/pair.ts';
 import { channelOver, DR_CODEC, type Frame } from '../protocol/frames.ts';
-import { NO_HEAD } from '../protocol/greeting.ts';
 import { WalSender } from './wal-sender.ts';
 
 for (const first of [
@@ -18,8 +17,7 @@ for (const first of [
 }
 
 async function keepsLog(first: Frame): Promise<void> {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   await a.write('k', 'v');
   const begin = a.ledger.head().index;
   const requests: (() => Promise<Frame | undefined>)[] = [
@@ -59,22 +57,7 @@ async function keepsLog(first: Frame): Promise<void> {
     confirmed: () => undefined,
     connected: () => undefined,
     session: new Session(a.env, channelOver(connection, a.env), 'secondary', createScope().signal),
-    hello: {
-      kind: 'hello',
-      version: 5,
-      abilities: ABILITIES,
-      software: '',
-      purpose: 'follow',
-      setId: '',
-      clusterId: 'm',
-      instanceId: 'i',
-      secondaryId: 'm',
-      epochs: [],
-      head: NO_HEAD,
-      time: 0,
-      apiAddress: '',
-      clusterAddresses: [],
-    },
+    hello: EMPTY_HELLO,
     self: () => ({ apiAddress: '', clusterAddresses: [] }),
     successorsAt: () => [],
     successor: () => undefined,
@@ -88,5 +71,4 @@ async function keepsLog(first: Frame): Promise<void> {
   );
   assert.equal(sender.view().pinned, begin + 1);
   assert.equal(sender.view().connected, false);
-  await world.close();
 }

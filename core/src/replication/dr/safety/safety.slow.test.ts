@@ -133,8 +133,7 @@ test('a lapsed lease comes back with its secondary, and a demotion ends it at on
   assert.match(String(await b.status('verdict.summary')), /A manual failover waits/);
   await clock.advance(10_000);
   assert.match((await a.read(`${DR}/events`)).rows('data.events', 'kind').join(), /writes-blocked/);
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.equal((await put(a)).status, 200);
   await sites.settle(a.write(`${DR}/primary/demote`));
   assert.equal(await b.status('promotion_wait_ms'), undefined);

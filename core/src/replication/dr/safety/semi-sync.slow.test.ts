@@ -126,8 +126,7 @@ test('no write waits for a secondary that is disconnected', async () => {
   sites.network.cut(a.address, b.address);
   for (const answer of [await waiting, await put(a)]) assert.match(String(answer.durability), UNCONFIRMED);
   sites.network.release(a.address, b.address);
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   assert.match(String((await put(a)).durability), CONFIRMED);
 });
 
@@ -149,8 +148,7 @@ test('a secondary that confirms every write late is given up until it is prompt 
 
 test('a write waits for every secondary that is caught up, and the loss of one leaves the others', async () => {
   const { sites, a, b } = await Sites.pair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   assert.match(String((await put(a)).durability), /^remote:2; mode=semi-sync/);
   sites.network.hold(a.address, c.address);
   assert.match(String((await sites.settle(put(a))).durability), CONFIRMED);

@@ -18,5 +18,4 @@ test('frames that arrive during a commit of the secondary share its next one', a
   slow.release();
   await world.until('b is in sync', () => b.inSync(a));
   assert.deepEqual([...heads], [1, 4]);
-  await world.close();
 });

@@ -121,8 +121,7 @@ test('only an operator replaces a record that is missing or forged', async () =>
 
 test('a manual promotion of another secondary outlasts the renewals, and a second one is refused', async () => {
   const { sites, a, b, cut, pass, write } = await witnessedPair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   for (const other of [a, b]) sites.network.cut(other.address, c.address);
   await pass(TTL_MS + 1000);
   assert.deepEqual([viewOf(a).reason, await write(a)], ['', 200]);
@@ -188,8 +187,7 @@ test('a rekey waits until the primary is free, and the record stays valid under 
 
 test('the designation moves to another secondary, and a cooldown ends with a resume', async () => {
   const { sites, a, b, configure, armed, isolate, witness } = await witnessedPair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   await configure({ secondary: 'c' });
   await armed();
   isolate();
@@ -243,8 +241,7 @@ for (const [path, body] of [
 
 test('a new primary needs the grant of a third cluster until the witness has its epoch', async () => {
   const { sites, a, b, witness, pass, write } = await witnessedPair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   for (const other of [a, b]) sites.network.cut(other.address, c.address);
   witness.b.link = 'down';
   await pass(TTL_MS);
@@ -289,8 +286,7 @@ test('a revoked secondary stays a grantor only while it may take over, and a reb
 for (const link of ['up', 'down'] as const) {
   test(`a secondary that was revoked with the witness ${link} never writes beside its primary`, async () => {
     const { sites, a, witness, armed, pass, write } = await witnessedPair();
-    const c = await sites.add('c');
-    await sites.enable(a, c);
+    const c = await sites.addSecondary(a, 'c');
     await pass(TTL_MS);
     await armed();
     witness.a.link = link;

@@ -66,8 +66,7 @@ for (const maxLossMs of [0, 6000]) {
 for (const loss of ['site', 'witness'] as const) {
   test(`while another secondary is down, a primary that loses its ${loss} is replaced`, async () => {
     const { sites, a, b, witness, pass, write } = await witnessedPair();
-    const c = await sites.add('c');
-    await sites.enable(a, c);
+    const c = await sites.addSecondary(a, 'c');
     await sites.settle(c.vault.close());
     await pass(DELAY_MS);
     assert.equal(await write(a), 200);
@@ -162,8 +161,7 @@ for (const link of ['up', 'down'] as const) {
 
 test('nor does it after the former primary was revoked, beside a further secondary', async () => {
   const { sites, a, b, witness, armed, isolate, pass, write } = await witnessedPair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   await pass(TTL_MS);
   await armed();
   const restore = backUp(witness.a);
@@ -208,8 +206,7 @@ test('a Raft recovery disarms the secondary until its primary has seen its data'
   await pass(2 * DELAY_MS);
   assert.equal(viewOf(b).reason, REASON.byHand(REASON.recovered));
   witness.a.link = 'up';
-  sites.network.heal(a.address, b.address);
-  await sites.inSync(a, b);
+  await sites.reconnect(a, b);
   for (const site of [a, b]) await armed(site);
   isolate();
   await sites.until('promoted', () => isPrimary(b));

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { IDLE_SAVE_MS } from '../../../base/limits.ts';
 import { viewOf } from '../../../storage/barrier/view.ts';
-import { pairInSync, promote } from '../../testing/pair.ts';
-import { type Cluster, World } from '../../testing/world.ts';
+import { alone, pairInSync, promote } from '../../testing/pair.ts';
+import type { Cluster } from '../../testing/world.ts';
 import { EVENTS_MAX } from './events.ts';
 import { HOUR_MS, LAG_HOURS_MAX, MINUTE_MS, readHour, saveLag } from './lag.ts';
 
@@ -32,7 +32,6 @@ test('a secondary records a failover in order, with the lag of the outage, also 
   const worst = (await lastHour(b)).at(-1);
   assert.deepEqual([worst?.standby, worst?.connected, worst?.records], ['b', false, null]);
   assert.equal(Math.round((worst?.seconds ?? 0) / 60), 2);
-  await world.close();
 });
 
 test('a secondary that starts without its primary says so', async () => {
@@ -43,7 +42,6 @@ test('a secondary that starts without its primary says so', async () => {
   await world.until('it notices', async () => (await kindsOf(b)).includes('primary-silent'));
   const kinds = await kindsOf(b);
   assert.ok(kinds.indexOf('started') < kinds.indexOf('primary-silent'));
-  await world.close();
 });
 
 test('a primary counts the WAL entries that an unreachable secondary lacks', async () => {
@@ -53,12 +51,10 @@ test('a primary counts the WAL entries that an unreachable secondary lacks', asy
   for (const key of ['x', 'y', 'z']) await a.write(key, 'late');
   await world.until('the primary notices', async () => (await kindsOf(a)).includes('secondary-silent'));
   assert.equal((await lastHour(a)).at(-1)?.records, 3);
-  await world.close();
 });
 
 test('the history is bounded: the newest events stay, and an hour takes the row of an old one', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   for (let n = 0; n <= EVENTS_MAX; n++) a.replication.history.record('note', 'info', `${n}`);
   await a.halt();
   await a.restart();
@@ -73,7 +69,6 @@ test('the history is bounded: the newest events stay, and an hour takes the row 
   assert.deepEqual(await a.barrier.read((tx) => readHour(viewOf(tx, 'own/ring/'), later, [point(later)])), [
     point(later),
   ]);
-  await world.close();
 });
 
 test('an idle primary shows the minutes that it has not stored, and stores them later or when it stops', async () => {
@@ -94,5 +89,4 @@ test('an idle primary shows the minutes that it has not stored, and stores them 
   await world.settle(a.halt());
   await a.restart();
   assert.deepEqual((await lastHour(a)).slice(0, shown.length - 1), shown.slice(0, -1));
-  await world.close();
 });

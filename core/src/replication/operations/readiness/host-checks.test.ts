@@ -128,15 +128,13 @@ test('a secondary that can open no audit device says so, and is promoted by forc
   const { warnings } = await promote(b, true);
   assert.match(warnings?.join('\n') ?? '', /one\/: The audit device cannot be opened on this host/);
   assert.equal((await b.status())['mode'], 'primary');
-  await world.close();
 });
 
 test('one audit device that works is enough', async () => {
-  const { world, b, broken } = await pairWithAudit('one', 'two');
+  const { b, broken } = await pairWithAudit('one', 'two');
   broken.add('one');
   await promote(b);
   assert.equal((await b.status())['mode'], 'primary');
-  await world.close();
 });
 
 test('a device that does not answer times out', async () => {
@@ -146,7 +144,6 @@ test('a device that does not answer times out', async () => {
   await a.barrier.transact((tx) => addAuditEntry(tx, newAuditEntry(a.env, entry)));
   await world.until('b has the device', () => b.inSync(a));
   await assert.rejects(promote(b), /nfs\/ \(it did not open in time\)/);
-  await world.close();
 });
 
 test('a device that opens slowly on an overloaded host needs no force', async () => {
@@ -159,5 +156,4 @@ test('a device that opens slowly on an overloaded host needs no force', async ()
   await world.until('b has the device', () => b.inSync(a));
   await promote(b);
   assert.equal((await b.status())['mode'], 'primary');
-  await world.close();
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { CHECK_NAMES } from '@holdfast/api/failover';
 import type { TestEnv } from '../../../base/testing/env.ts';
 import { putJson } from '../../../storage/barrier/json-entry.ts';
-import { enable, pairInSync, promote } from '../../testing/pair.ts';
+import { addSecondary, pairInSync, promote } from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 import { LAST_DRILL_KEY } from '../facts/last-drill.ts';
 
@@ -40,7 +40,6 @@ test('a new secondary has every check at once, and a drill counts for a quarter'
     await b.barrier.transact(async (tx) => putJson(tx, LAST_DRILL_KEY, { time, passed, timeToServeMs: 1 }));
     assert.deepEqual(await troubles(b), expected);
   }
-  await world.close();
 });
 
 test('a dead primary is unreachable at once, and its secondary can take over', async () => {
@@ -58,13 +57,11 @@ test('a dead primary is unreachable at once, and its secondary can take over', a
   assert.equal((await a.replication.readiness()).summary, 'a can take over: no. This node is sealed.');
   await a.unseal(a.rootKey);
   assert.match((await a.replication.readiness()).summary, /^a can take over: no\. b .* took over in epoch 2/);
-  await world.close();
 });
 
 test('a primary warns while one of its two secondaries is away', async () => {
   const { world, a } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const c = await addSecondary(a, 'c');
   const link = async () => (await a.replication.readiness()).checks.find(({ name }) => name === 'link');
   await world.env.clock.advance(2000);
   assert.equal((await link())?.state, 'go');
@@ -74,7 +71,6 @@ test('a primary warns while one of its two secondaries is away', async () => {
     state: 'warn',
     reason: '1 secondary is connected and caught up. Not connected: 1 of 2.',
   });
-  await world.close();
 });
 
 test('a full disk shows in the metrics within a minute; it stops a failover, and promote only warns', async () => {
@@ -90,7 +86,6 @@ test('a full disk shows in the metrics within a minute; it stops a failover, and
   ]);
   assert.equal((await b.replication.workflows.plan('failover', '')).possible, 'force');
   assert.match(String((await promote(b)).warnings), /Only 0 MiB of disk space is free/);
-  await world.close();
 });
 
 test('a primary that is being demoted does not take its own cluster port for another program', async () => {
@@ -106,5 +101,4 @@ test('a primary that is being demoted does not take its own cluster port for ano
   assert.ok(!(await world.settle(troubles(a))).includes('cluster-port stop'));
   closeListener();
   await world.settle(demoted);
-  await world.close();
 });

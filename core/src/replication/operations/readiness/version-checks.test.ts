@@ -47,7 +47,6 @@ test('a mount that the secondary cannot serve fails the readiness of both sides'
   await world.until('b has the mount', () => b.inSync(a));
   for (const cluster of [a, b]) assert.match(await versionCheck(cluster), /^stop: .*of type auth\/future\./);
   assert.equal((await b.replication.readiness()).can_take_over, false);
-  await world.close();
 });
 
 test('both sides warn of different API levels, but only once they run the same build', async () => {

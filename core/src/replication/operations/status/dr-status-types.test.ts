@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newSecondaryView } from '../../dr/secondary/view.ts';
 import { newProgress } from '../../sync/progress.ts';
-import { enableAndCut, pairInSync, promote } from '../../testing/pair.ts';
+import { enableAndCut, healAndFence, pairInSync, promote, unpaired } from '../../testing/pair.ts';
 import { type Cluster, World } from '../../testing/world.ts';
 import { sealedReadiness } from '../readiness/readiness.ts';
 import { drStatus } from './dr-status.ts';
@@ -152,10 +152,7 @@ const KINDS: Readonly<Record<string, { make(): Promise<Cluster>; readonly member
   },
   bootstrapping: {
     async make() {
-      const world = new World();
-      const a = await world.cluster('a');
-      const b = await world.cluster('b');
-      await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
+      const { a, b } = await unpaired();
       await enableAndCut(a, b);
       return b;
     },
@@ -172,8 +169,7 @@ const KINDS: Readonly<Record<string, { make(): Promise<Cluster>; readonly member
       const { world, a, b } = await pairInSync();
       world.network.cut(a.address, b.address);
       await promote(b);
-      world.network.heal(a.address, b.address);
-      await world.until('a is fenced', () => a.replication.fenced());
+      await healAndFence(a, b);
       return a;
     },
     members: { ...PRIMARY, state: oneOf('idle') },
@@ -185,7 +181,6 @@ for (const [kind, { make, members }] of Object.entries(KINDS)) {
     const cluster = await make();
     const status: Block = JSON.parse(JSON.stringify(await cluster.status()));
     assert.deepEqual(wrong(members, status), []);
-    await cluster.world.close();
   });
 }
 
@@ -232,5 +227,4 @@ test('a synchronization shows its progress while keys are fetched, a reindex whi
   );
   assert.deepEqual(wrong({ ...members, state: oneOf('merkle-sync') }, status('sync')), []);
   assert.deepEqual(status('sync')['merkle_sync_progress'], { sync_progress: 4, sync_total_keys: 10 });
-  await world.close();
 });

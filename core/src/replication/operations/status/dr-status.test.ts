@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { enable, enableAndCut, pairInSync, promote } from '../../testing/pair.ts';
-import { World } from '../../testing/world.ts';
+import { addSecondary, alone, enableAndCut, pairInSync, promote, unpaired } from '../../testing/pair.ts';
 
 test('a cluster without replication says disabled and nothing else', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
+  const { a } = await alone();
   assert.deepEqual(await a.status(), { mode: 'disabled' });
-  await world.close();
 });
 
 test('both clusters of a pair in sync report the same data, and a heartbeat', async () => {
@@ -24,16 +21,14 @@ test('both clusters of a pair in sync report the same data, and a heartbeat', as
   assert.equal(primary['last_dr_wal'], secondary['last_remote_wal']);
   assert.equal(primary['last_corruption_check_epoch'], '-62135596800');
   assert.deepEqual(secondary['known_primary_cluster_addrs'], ['https://a.test:8201']);
-  await world.close();
 });
 
 test('a known secondary that never connected is listed by id alone', async () => {
-  const { world, a } = await pairInSync();
+  const { a } = await pairInSync();
   await a.token('never');
   const status = await a.status();
   assert.deepEqual(status['known_secondaries'], ['b', 'never']);
   assert.equal((status['secondaries'] as readonly unknown[]).length, 1);
-  await world.close();
 });
 
 test('lag in seconds is right on an idle primary, and grows when the link is cut', async () => {
@@ -45,7 +40,6 @@ test('lag in seconds is right on an idle primary, and grows when the link is cut
   await world.env.clock.advance(30_000);
   const away = (await b.status())['lag_seconds'];
   assert.ok(typeof away === 'number' && away >= 29, `${away} s`);
-  await world.close();
 });
 
 test('lag in seconds is no less after a restart with a clock that was set back', async () => {
@@ -58,7 +52,6 @@ test('lag in seconds is no less after a restart with a clock that was set back',
   const since = clock.monotonic();
   await world.until('ten seconds are over', () => clock.monotonic() - since >= 10_000);
   assert.ok(Number((await b.status())['lag_seconds']) >= 10);
-  await world.close();
 });
 
 test('a secondary that restarts without its primary reports its last remote WAL index', async () => {
@@ -71,11 +64,10 @@ test('a secondary that restarts without its primary reports its last remote WAL 
   await b.restart(a.rootKey);
   const status = await b.status();
   assert.deepEqual([status['last_wal'], status['last_remote_wal']], [index, index]);
-  await world.close();
 });
 
 test('status shows what may be done now, and why the rest may not', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   const find = async (cluster: typeof a, command: string) => {
     const commands = (await cluster.status())['commands'] as readonly Record<string, unknown>[];
     return commands.find((entry) => entry['command'] === command);
@@ -87,48 +79,39 @@ test('status shows what may be done now, and why the rest may not', async () => 
     allowed: false,
     reason: 'Not a DR secondary.',
   });
-  await world.close();
 });
 
 test('during the initial sync the mode is bootstrapping', async () => {
-  const world = new World();
-  const a = await world.cluster('a');
-  const b = await world.cluster('b');
-  await a.command((replication) => replication.enablePrimary({ primaryClusterAddr: '' }));
+  const { a, b } = await unpaired();
   await enableAndCut(a, b);
   assert.equal((await b.status())['mode'], 'bootstrapping');
   await b.command((replication) => replication.disable());
   assert.deepEqual(await b.status(), { mode: 'disabled' });
   await b.write('still', 'mine');
-  await world.close();
 });
 
 test('health reports round trip, skew and age of the data', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   assert.equal(a.replication.health()['last_wal'], a.ledger.head().index);
   assert.equal('last_wal' in b.replication.health(), false);
   for (const name of ['echo_duration_ms', 'clock_skew_ms', 'replication_primary_canary_age_ms']) {
     assert.equal(typeof b.replication.health()[name], 'number', name);
   }
-  await world.close();
 });
 
 test('the status of a promotion says null, and nothing is left out, when the primary was never reached', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.command((replication) => replication.demote());
   await promote(a);
   const promotion = (await a.status())['last_promotion'] as Record<string, unknown>;
   assert.deepEqual([promotion['primary_announced_index'], promotion['seconds_since_contact']], [null, null]);
   await b.halt();
-  await world.close();
 });
 
 test('a promotion raises the generation that tokens of later versions carry', async () => {
-  const { world, a, b } = await pairInSync();
-  const c = await world.cluster('c');
-  await enable(a, c);
+  const { a, b } = await pairInSync();
+  const c = await addSecondary(a, 'c');
   assert.equal((await c.status())['ssct_generation_counter'], 0);
   await promote(b);
   assert.equal((await b.status())['ssct_generation_counter'], 1);
-  await world.close();
 });

@@ -3,7 +3,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { TestEnv } from '../../../base/testing/env.ts';
-import { enable, pairInSync, promote, updatePrimary } from '../../testing/pair.ts';
+import {
+  addSecondary,
+  enable,
+  healAndFence,
+  pairInSync,
+  promote,
+  updatePrimary,
+} from '../../testing/pair.ts';
 import type { Cluster } from '../../testing/world.ts';
 
 const SINCE = /unknown since \d\d:\d\d:\d\d UTC/;
@@ -32,14 +39,12 @@ test('the lag behind an unreachable primary is unknown, also after a restart', a
   }
   const [row] = (await a.status())['secondaries'] as readonly { lag_unknown_since: unknown }[];
   assert.equal(typeof row?.lag_unknown_since, 'string');
-  await world.close();
 });
 
 for (const isPlanned of [false, true]) {
   test(`the lag counts from the promotion of another secondary, behind a ${isPlanned ? 'demoted' : 'fenced'} primary`, async () => {
     const { world, a, b } = await pairInSync();
-    const c = await world.cluster('c');
-    await enable(a, c);
+    const c = await addSecondary(a, 'c');
     await world.env.clock.advance(2000);
     if (isPlanned) await a.command((replication) => replication.demote());
     await promote(b);
@@ -49,7 +54,6 @@ for (const isPlanned of [false, true]) {
 
     await updatePrimary(b, c, 'c');
     await world.until('c follows b', async () => Number((await c.status())['lag_seconds']) < 3);
-    await world.close();
   });
 }
 
@@ -63,7 +67,6 @@ test('a sealed node leaves no last value in its gauges', async () => {
   assert.deepEqual(gauges(), [1, 0, 1]);
   await b.halt();
   assert.deepEqual(gauges(), [-1, -1, -1]);
-  await world.close();
 });
 
 test('promote has a report, which gets the exact loss and is marked when it is out of date', async () => {
@@ -77,8 +80,7 @@ test('promote has a report, which gets the exact loss and is marked when it is o
   assert.partialDeepStrictEqual(await b.status(), { lost_writes: { state: 'unknown' } });
   assert.equal((await b.replication.workflows.plan('failover', '')).possible, 'no');
 
-  world.network.heal(a.address, b.address);
-  await world.until('a is fenced', () => a.replication.fenced());
+  await healAndFence(a, b);
   await a.command((replication) => replication.demote());
   await updatePrimary(b, a, 'a');
   const lost = async () => Object((await b.status())['lost_writes']);
@@ -100,14 +102,12 @@ test('promote has a report, which gets the exact loss and is marked when it is o
   assert.match(report?.summary ?? '', /out of date: b follows no primary now/);
   await promote(a);
   assert.equal((await reportsOf(a))[0]?.missing?.summary, 'Nothing is missing.');
-  await world.close();
 });
 
 for (const name of ['a', 'c']) {
   test(`the stranded writes of ${name === 'a' ? 'the former primary' : 'another secondary'} are pending until its heartbeat counts them`, async () => {
     const { world, a, b } = await pairInSync();
-    const c = await world.cluster('c');
-    await enable(a, c);
+    const c = await addSecondary(a, 'c');
     world.network.cut(a.address, b.address);
     await a.write('lost', 'acknowledged');
     await world.until('c has it', () => c.inSync(a));
@@ -125,7 +125,6 @@ for (const name of ['a', 'c']) {
       return lost?.state === 'stranded';
     });
     assert.deepEqual([...seen], ['unknown, pending', 'stranded']);
-    await world.close();
   });
 }
 
@@ -141,7 +140,6 @@ test('a promotion that version 0.1.0 did not journal gets one report at the next
   const reports = await reportsOf(b);
   assert.equal(reports.length, 1);
   assert.match(reports[0]?.summary ?? '', /^b took over from a at .* in epoch 2\.$/);
-  await world.close();
 });
 
 test('a primary that has revoked this secondary stops its failover', async () => {
@@ -154,7 +152,6 @@ test('a primary that has revoked this secondary stops its failover', async () =>
   await a.crash();
   await world.until('b has lost a', async () => !/revoked/.test(String((await b.status())['last_error'])));
   assert.equal((await plan()).possible, 'yes');
-  await world.close();
 });
 
 test('a former primary that comes back from an old disk is not mistaken for one that lost nothing', async () => {
@@ -172,7 +169,6 @@ test('a former primary that comes back from an old disk is not mistaken for one 
   const status = await b.status();
   assert.partialDeepStrictEqual(status, { last_promotion: { stranded_records: null } });
   assert.match(Object(status['lost_writes']).summary, /unknown: a came back without its WAL/);
-  await world.close();
 });
 
 test('the status does not wait for a former primary whose site was rebuilt', async () => {
@@ -183,5 +179,4 @@ test('the status does not wait for a former primary whose site was rebuilt', asy
   assert.match(await summary(), /unknown until a follows this cluster/);
   await enable(b, await world.cluster('a', { clusterId: 'rebuilt', seed: 'rebuilt' }));
   assert.match(await summary(), /unknown: the a that follows this cluster is not the former primary/);
-  await world.close();
 });

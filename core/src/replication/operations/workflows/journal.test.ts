@@ -5,7 +5,7 @@ import { pairInSync, promote } from '../../testing/pair.ts';
 import { loadRuns } from './journal.ts';
 
 test('the journal stores the workflow under the name that released versions read', async () => {
-  const { world, a, b } = await pairInSync();
+  const { a, b } = await pairInSync();
   await a.crash();
   await promote(b);
   const stored = await b.barrier.read((tx) =>
@@ -13,5 +13,4 @@ test('the journal stores the workflow under the name that released versions read
   );
   assert.deepEqual([stored?.[0]?.['verb'], stored?.[0]?.['workflow']], ['failover', undefined]);
   assert.equal((await b.barrier.read(loadRuns))[0]?.workflow, 'failover');
-  await world.close();
 });

@@ -53,8 +53,7 @@ for (const way of ['the stream', 'a resynchronization']) {
     const { ledger } = a.vault.core.barrier;
     if (way !== 'the stream') await ledger.truncateBefore(ledger.head().index + 1);
     assert.deepEqual(await working(), [true, true, true, true]);
-    regions.network.heal(a.address, b.address);
-    await regions.inStep(a, b);
+    await regions.reunite(a, b);
     assert.deepEqual(await working(), [false, false, false, true]);
     await clock.advance(3000);
     assert.deepEqual([regions.accounts.accounts.size, await keysBelow(b, DEPARTURES_PREFIX)], [0, []]);
@@ -68,8 +67,7 @@ test('tokens end before a forwarded disable is answered, and when a mount was mo
   regions.network.cut(a.address, b.address);
   await a.write('sys/remount', { from: 'auth/people', to: 'auth/away' });
   await a.write('sys/remount', { from: 'auth/away', to: 'auth/people' });
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   assert.deepEqual(await working(), [false, false]);
 });
 
@@ -80,8 +78,7 @@ test('a secondary that crashes right after the commit revokes before it serves, 
     if (keys.includes('shared/core/auth')) crashed = b.disk.clone();
   });
   await a.send('delete', 'sys/auth/people');
-  await regions.inStep(a, b);
-  regions.network.cut(a.address, b.address);
+  await regions.separate(a, b);
   await b.vault.close();
   for (const [key] of [...b.disk.rows.entries('', undefined)]) b.disk.rows.delete(key);
   for (const [key, value] of (crashed ?? assert.fail()).rows.entries('', undefined))

@@ -172,8 +172,7 @@ for (const evidence of ['tombstones', 'the stream of a primary without tombstone
 test('a local mount survives a promotion that loses its namespace, and serves after put-back', async () => {
   const { regions, a, b, clock } = await Regions.joined();
   await a.write('sys/namespaces/earlier');
-  await regions.inStep(a, b);
-  regions.network.cut(a.address, b.address);
+  await regions.separate(a, b);
   await a.write('sys/namespaces/team');
   await a.write('sys/remount', { from: 'kv', to: 'team/kv' });
   await a.write('team/sys/mounts/here', { type: 'kv', local: true });
@@ -261,8 +260,7 @@ async function failOver(
   await clock.advance(2000);
   await regions.part(a, spare);
   await lost();
-  await regions.inStep(a, b);
-  regions.network.cut(a.address, b.address);
+  await regions.separate(a, b);
   regions.network.reset(a.address, b.address);
   await regions.settle(spare.operate('promote', { force: true }));
   await regions.inStep(spare, b);

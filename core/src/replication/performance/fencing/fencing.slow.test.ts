@@ -18,8 +18,7 @@ const fenced = (regions: Regions, site: Site) =>
 
 test('a promotion fences the running primary, which notifies its secondaries and continues its local work', async () => {
   const { regions, a, b } = await Regions.joined();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   const promoted = await regions.settle(b.write(PROMOTE));
   assert.match(promoted.text('warnings'), /may be missing/);
   await fenced(regions, a);
@@ -88,8 +87,7 @@ test('a promotion after a demotion loses nothing, and the demoted cluster learns
 
 test('of two promotions with one counter, one stays the primary', async () => {
   const { regions, a, b } = await Regions.joined();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   for (const site of [b, c]) regions.network.cut(a.address, site.address);
   for (const site of [b, c]) await regions.settle(site.write(PROMOTE));
   for (const site of [b, c]) regions.network.heal(a.address, site.address);
@@ -100,8 +98,7 @@ test('of two promotions with one counter, one stays the primary', async () => {
 
 test('the hello of an enrolled secondary that has followed a newer primary fences', async () => {
   const { regions, a, b } = await Regions.joined();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   regions.network.cut(a.address, b.address);
   await regions.settle(b.write(PROMOTE));
   await regions.follow(b, c);

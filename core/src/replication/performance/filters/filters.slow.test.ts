@@ -157,8 +157,7 @@ for (const layout of LAYOUTS)
     await reopen(regions, b, b.keys.unseal);
     await clock.advance(40_000);
     assert.deepEqual([isOnDisk(b, SECRET), isOnDisk(b, 'name-of-a-stranded-write')], [false, true]);
-    regions.network.heal(b.address, d.address);
-    await regions.inSync(b, d);
+    await regions.reconnect(b, d);
     await clock.advance(10_000);
     assert.equal(isOnDisk(d, SECRET), false);
   });
@@ -172,8 +171,7 @@ test('a promoted filtered secondary lacks exactly the filtered mounts, until it 
   assert.deepEqual(await mounted(b), ['kv/', 'new/']);
   assert.match(await errors(b, 'sys/mounts/eu/below', { type: 'kv' }), /in use at eu\/, by a shared mount/);
   assert.deepEqual(await data(b, `${FILTER}/b`), { mode: 'allow', paths: ['kv/'] });
-  const c = await regions.add('c');
-  await regions.join(b, c);
+  const c = await regions.addRegion(b, 'c');
   await regions.follow(b, a);
   assert.deepEqual(await mounted(c), ['kv/', 'new/']);
   assert.deepEqual(await data(a, `eu/${SECRET}`), { value: 'eu' });
@@ -195,8 +193,7 @@ test('a primary whose mount table no longer fits a filter narrows it before it s
   });
   await a.restart();
   await regions.settle(a.write('sys/unseal', { key: a.keys.unseal }));
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   assert.equal(wasSent(SECRET), false);
 });
 

@@ -83,8 +83,7 @@ test('a filter that a DR failover has lost stays in effect until an operator dec
   // The secondary is away for the decision, and reports the filter once more.
   regions.network.cut(spare.address, b.address);
   await spare.send('delete', `${FILTER}/b`);
-  regions.network.heal(spare.address, b.address);
-  await regions.inStep(spare, b);
+  await regions.reunite(spare, b);
   assert.deepEqual([await mounted(b), await undecided(spare)], [['eu/', 'kv/'], undefined]);
 });
 
@@ -114,16 +113,14 @@ test('a failover pauses the link to a secondary that was away, which keeps its d
 
 test('a secondary that came back before the failover needs no decision', async () => {
   const { regions, a, b, spare } = await bothAway();
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   await failOver(regions, a, spare, b);
   assert.equal(await undecided(spare), undefined);
 });
 
 test('a recorded absence confirms no filter once the secondary has been back', async () => {
   const { regions, a, b } = await bothAway();
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   regions.network.cut(a.address, b.address);
   await unconfirmed(regions, a, `${FILTER}/b`, deny('eu/'));
   await regions.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'spare' }));
@@ -141,8 +138,7 @@ test('a paused secondary stays paused under a new ID', async () => {
 
 test('a switchover pauses no link', async () => {
   const { regions, a, b, spare } = await bothAway();
-  regions.network.heal(a.address, spare.address);
-  await regions.inSync(a, spare);
+  await regions.reconnect(a, spare);
   await regions.settle(a.write(`${DR}/primary/demote`));
   await regions.settle(spare.operate('promote'));
   await regions.inStep(spare, b);
@@ -219,8 +215,7 @@ test('a lost filter of 0.2.0 withholds a mount that is created again, and so doe
 
 test('a former primary brings the filter of another secondary, which keeps it under a new ID', async () => {
   const { regions, a, b, wasSent } = await withFilter();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   for (const site of [b, c]) regions.network.cut(a.address, site.address);
   await unconfirmed(regions, a, `${FILTER}/b`, allow('kv/'));
   const promoted = await regions.settle(c.write(`${PERFORMANCE}/secondary/promote`));
@@ -295,8 +290,7 @@ test('a restore on a secondary that is cut off brings no filtered mount back', a
   const { regions, a, b, clock } = await withFilter();
   const snapshot = await snapshotOf(b.vault.core);
   await a.write(`${FILTER}/b`, deny('eu/'));
-  await regions.inStep(a, b);
-  regions.network.cut(a.address, b.address);
+  await regions.separate(a, b);
   await restore(regions, b, snapshot);
   assert.deepEqual([await mounted(b), (await b.read(`eu/${SECRET}`)).status], [['kv/'], 404]);
   await clock.advance(15_000);
@@ -352,8 +346,7 @@ test('a restore cancels no purge', async () => {
 
 test('a revocation that a DR failover has lost is repeated when the secondary knows of it, and else is listed', async () => {
   const { regions, a, b, clock, wasSent } = await withFilter();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   const spare = await cutOffSpare(regions, a);
   regions.network.cut(a.address, c.address);
   for (const id of ['b', 'c']) await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id });

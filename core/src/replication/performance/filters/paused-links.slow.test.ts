@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryRaft } from '../../../cluster/testing/memory-raft.ts';
-import type { VolumeDisk } from '../../../storage/engine/testing/memory-volume.ts';
 import { FILTER, mounted, withFilter } from '../../../testing/performance/filters.ts';
 import {
   addDrSecondary,
@@ -39,6 +38,11 @@ async function assertPaused(regions: Regions, primary: Site, secondary: Site, id
   assert.equal(wasSent, false);
 }
 
+const promote = (regions: Regions, next: Site, by: 'failover' | 'promotion') =>
+  regions.settle(
+    by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
+  );
+
 /** Only `b` gets the filter. Then `a` fails, and the returned site replaces it, unreachable from `b`. */
 async function loseFilter(regions: Regions, a: Site, b: Site, by: 'failover' | 'promotion'): Promise<Site> {
   const next = by === 'failover' ? await cutOffSpare(regions, a) : await regions.add('c');
@@ -49,9 +53,7 @@ async function loseFilter(regions: Regions, a: Site, b: Site, by: 'failover' | '
   await regions.settle(a.vault.close());
   // What it knows of the other secondaries must survive a restart.
   if (by === 'promotion') await reopen(regions, next, a.keys.unseal);
-  await regions.settle(
-    by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
-  );
+  await promote(regions, next, by);
   return next;
 }
 
@@ -63,11 +65,6 @@ async function activate(regions: Regions, primary: Site, secondary: Site, comman
   const token = issued.text('wrap_info.token');
   const used = await regions.settle(secondary.write(`${PERFORMANCE}/secondary/${command}`, { token }));
   return issued.text('warnings') + used.text('warnings');
-}
-
-async function startOn(regions: Regions, site: Site, image: VolumeDisk): Promise<void> {
-  await regions.settle(site.restart(image));
-  await regions.settle(site.write('sys/unseal', { key: site.keys.unseal }));
 }
 
 for (const by of ['failover', 'promotion'] as const) {
@@ -109,8 +106,7 @@ test('a secondary of a competing primary is paused, although it has learned of t
   for (const site of [b, loser]) regions.network.cut(site.address, winner.address);
   await regions.settle(loser.write(`${PERFORMANCE}/secondary/promote`));
   await activate(regions, loser, b, 'update-primary');
-  await regions.inStep(loser, b);
-  regions.network.cut(loser.address, b.address);
+  await regions.separate(loser, b);
   await regions.settle(loser.write(`${FILTER}/b`, DENY_EU));
   for (const step of ['secondary/promote', 'primary/demote', 'secondary/promote'])
     await regions.settle(winner.write(`${PERFORMANCE}/${step}`));
@@ -157,8 +153,7 @@ test('after its report a secondary fails over freely, and a new one joins with a
   const { regions, a, b } = await withFilter();
   const d = await addDrSecondary(regions, b, 'd');
   const next = await loseFilter(regions, a, b, 'failover');
-  regions.network.heal(next.address, b.address);
-  await regions.inStep(next, b);
+  await regions.reunite(next, b);
   await regions.part(b, d);
   await regions.settle(d.operate('promote'));
   await regions.inStep(next, d);
@@ -194,8 +189,7 @@ for (const isRebuilt of [false, true]) {
 
 test('a secondary that is ahead of an old disk pauses every link, once', async () => {
   const { regions, a, b, clock } = await withFilter();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   const image = a.volume.crashed();
   await a.write('kv/lost', { value: 'x' });
   for (const site of [b, c]) await regions.inStep(a, site);
@@ -203,7 +197,7 @@ test('a secondary that is ahead of an old disk pauses every link, once', async (
   regions.network.cut(a.address, c.address);
   await a.write(`${PERFORMANCE}/primary/revoke-secondary`, { id: 'c' });
   await a.write(`${FILTER}/b`, DENY_EU);
-  await startOn(regions, a, image);
+  await regions.reboot(a, image);
   await assertPaused(regions, a, b);
   regions.network.heal(a.address, c.address);
   await clock.advance(3000);
@@ -212,16 +206,13 @@ test('a secondary that is ahead of an old disk pauses every link, once', async (
 
 test('late evidence of an old disk stops a running link', async () => {
   const { regions, a, b } = await withFilter();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   regions.network.cut(a.address, b.address);
   const image = a.volume.crashed();
   await a.write('kv/lost', { value: 'x' });
-  await regions.inStep(a, c);
-  regions.network.cut(a.address, c.address);
-  await startOn(regions, a, image);
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.separate(a, c);
+  await regions.reboot(a, image);
+  await regions.reunite(a, b);
   regions.network.heal(a.address, c.address);
   await regions.inStep(a, b);
   await regions.until('c has connected', async () => (await paused(a)) !== undefined);
@@ -235,7 +226,7 @@ test('an old disk that its DR secondary has fenced pauses every link when it is 
   regions.network.cut(a.address, b.address);
   await a.write(`${FILTER}/b`, DENY_EU);
   await regions.inSync(a, spare);
-  await startOn(regions, a, image);
+  await regions.reboot(a, image);
   await regions.until('a is fenced', () => a.vault.core.replication.fenced());
   await regions.settle(a.write(`${DR}/primary/demote`));
   await regions.settle(a.operate('promote', { force: true }));
@@ -248,7 +239,7 @@ test('a Raft recovery without a quorum pauses every link, once', async () => {
   regions.network.cut(a.address, b.address);
   await a.write(`${FILTER}/b`, DENY_EU);
   regions.raft = { ...new MemoryRaft().of('a'), lastForcedRecovery: () => 1 };
-  await startOn(regions, a, image);
+  await regions.reboot(a, image);
   await assertPaused(regions, a, b);
   await reopen(regions, a, a.keys.unseal);
   await regions.inStep(a, b);
@@ -269,8 +260,7 @@ test('a filter write succeeds while either its secondary or the DR secondary is 
   const spare = await addDrSecondary(regions, a, 'spare');
   await reopen(regions, a, a.keys.unseal);
   await write('b');
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   await regions.part(a, spare);
   await write('b');
 });
@@ -291,12 +281,9 @@ for (const by of ['failover', 'promotion'] as const) {
         ? /^204 .*filter: DR secondary "spare"\./
         : /^204 .*filter: performance secondary "b"\./,
     );
-    const added = await regions.add('new');
-    await regions.join(a, added);
+    const added = await regions.addRegion(a, 'new');
     await regions.settle(a.vault.close());
-    await regions.settle(
-      by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
-    );
+    await promote(regions, next, by);
     assert.deepEqual((await next.read(`${FILTER}/added`)).at('data.paths'), DENY_EU.paths);
     await activate(regions, next, added, 'update-primary', 'new');
     const paths = async () => (await next.read(`${FILTER}/new`)).text('data.paths');
@@ -316,9 +303,7 @@ async function withSuccessor(by: 'failover' | 'promotion') {
   };
   const takeOver = async () => {
     await regions.settle(a.vault.close());
-    await regions.settle(
-      by === 'failover' ? next.operate('promote') : next.write(`${PERFORMANCE}/secondary/promote`),
-    );
+    await promote(regions, next, by);
   };
   return { regions, a, next, added: await regions.add('new'), writeUnconfirmed, takeOver };
 }
@@ -363,8 +348,7 @@ for (const by of ['failover', 'promotion'] as const) {
 
 test('the filter of a revoked secondary is acknowledged only when no promotion can lose it', async () => {
   const { regions, a, b } = await withFilter();
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   // Neither learns of the revocation, so a promoted `c` would trust the report of `b`.
   for (const site of [b, c]) regions.network.cut(a.address, site.address);
   const write = async () => (await regions.settle(a.send('update', `${FILTER}/b`, DENY_EU))).status;

@@ -38,8 +38,7 @@ test("an initial sync continues after a seal and a restart, which need the clust
   await regions.settle(b.write('sys/unseal', { key: b.keys.unseal }));
   await reopen(regions, b, b.keys.unseal);
   assert.equal(await statusOf(b, 'mode'), 'bootstrapping');
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   await reopen(regions, b, a.keys.unseal);
 });
 

@@ -41,8 +41,7 @@ test('a copy by rows skips a filtered mount, resumes after its last entry, and l
   await begin();
   regions.network.cut(a.address, b.address);
   await regions.env.clock.advance(2000);
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   assert.deepEqual([copied(`/in-${first}`).length, copied(`/in-${second}`).length], [0, SECRETS]);
   assert.ok(copied('').every(isSetKey));
   assert.ok(frames.every(({ kind }) => kind !== 'fetch-request' && kind !== 'range-request'));

@@ -12,8 +12,7 @@ async function failOver(
   { regions, a, b }: { regions: Regions; a: Site; b: Site },
   lost: () => Promise<unknown>,
 ) {
-  await regions.inStep(a, b);
-  regions.network.cut(a.address, b.address);
+  await regions.separate(a, b);
   await lost();
   await regions.settle(b.write(`${PERFORMANCE}/secondary/promote`));
   regions.network.heal(a.address, b.address);
@@ -66,8 +65,7 @@ test("an old primary's shared writes are kept, exported and put back, and nothin
 test('a secondary that was ahead of the promoted one keeps those writes, except for what its filter removes', async () => {
   const pair = await Regions.joined((primary) => primary.write('sys/mounts/eu', { type: 'kv' }));
   const { regions, a, b } = pair;
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   await put(a, 'common');
   await failOver(pair, async () => {
     await put(a, 'ahead');
@@ -106,8 +104,7 @@ test('a secondary keeps the writes that a DR failover of its primary has lost', 
 test('without the WAL an old primary keeps the replaced entries, and a secondary that is only behind keeps nothing', async () => {
   const pair = await Regions.joined();
   const { regions, a, b } = pair;
-  const c = await regions.add('c');
-  await regions.join(a, c);
+  const c = await regions.addRegion(a, 'c');
   regions.network.cut(a.address, c.address);
   await put(a, 'common');
   await failOver(pair, () => put(a, 'lost'));

@@ -155,8 +155,7 @@ test('nothing that a performance secondary has revoked locally is valid again', 
   await world.remove(a, 'sys/mounts/pki', 'sys/auth/approle');
   assert.match((await past.recover('pki/')).notes.join(), /revocations of performance secondaries/);
   await past.recover('auth/approle/');
-  world.network.heal(a.address, b.address);
-  await world.inStep(a, b);
+  await world.reunite(a, b);
   assert.equal((await b.read('pki/issuer/default')).at('data.usage'), 'issuing-certificates,read-only');
   assert.deepEqual([(await login(a)).status, (await login(b)).status], [200, 400]);
   assert.equal((await b.send('read', 'auth/token/lookup-self', {}, token)).status, 403);

@@ -7,8 +7,7 @@ const rootKeyOf = ({ vault }: Site) => vault.core.barrier.rootKeyInfo().id;
 
 test('a revoked DR secondary is left with a retired root key, and the others get the new one', async () => {
   const { sites, a, b } = await Sites.pair();
-  const c = await sites.add('c');
-  await sites.enable(a, c);
+  const c = await sites.addSecondary(a, 'c');
   const before = rootKeyOf(a);
   await a.write(`${DR}/primary/secondary-token`, { id: 'unused' });
   await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'unused' }));

@@ -673,8 +673,7 @@ test('a performance secondary does not serve a replaced password while it waits 
     (await regions.settle(b.send('update', 'auth/userpass/login/ann', { password: 'leaked' }))).status,
     400,
   );
-  regions.network.heal(a.address, b.address);
-  await regions.inStep(a, b);
+  await regions.reunite(a, b);
   assert.deepEqual([await login('leaked'), await login('fresh')], [false, true]);
 });
 

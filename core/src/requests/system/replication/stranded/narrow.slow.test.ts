@@ -27,6 +27,12 @@ async function rejoin(sites: Sites, b: Site, a: Site): Promise<void> {
   await sites.env.clock.advance(2000);
 }
 
+/** Promotes `b`, and lets `a` follow it at once. */
+async function failOver(sites: Sites, b: Site, a: Site): Promise<void> {
+  await b.operate('promote');
+  await rejoin(sites, b, a);
+}
+
 /** The writes that are left for an operator. */
 const waiting = async (site: Site) =>
   (await site.read(await firstSet(site)))
@@ -109,8 +115,7 @@ test('a certificate that was issued and revoked in the loss window comes back as
   await sites.part(a, b);
   const serial = (await a.write('pki/issue/web', { common_name: 'web' })).text('data.serial_number');
   await a.write('pki/revoke', { serial_number: serial });
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   assert.equal((await b.send('list', 'pki/certs/revoked')).text('data.keys.0'), serial);
   await b.write(await firstSet(b), { all: true });
   assert.ok(Number((await b.read(`pki/cert/${serial}`)).at('data.revocation_time')) > 0);
@@ -235,8 +240,7 @@ test('the deletion of a policy waits if it is half of a rename, or lifts a limit
   await a.write('sys/policies/acl/new', policy('kv/* "read"'));
   await a.write('auth/apps/role/app', { token_policies: 'new' });
   for (const name of ['old', 'limits']) await a.send('delete', `sys/policies/acl/${name}`);
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   for (const name of ['old', 'limits']) assert.equal((await b.read(`sys/policies/acl/${name}`)).status, 200);
   await b.write(await firstSet(b), { all: true });
   assert.deepEqual(await waiting(b), []);
@@ -271,8 +275,7 @@ for (const where of ['the new primary', 'the former primary after a failback'])
     await sites.part(a, b);
     await a.write('auth/token/revoke', { token });
     await a.write('kv/data/db', { data: { v: 1 } });
-    await b.operate('promote');
-    await rejoin(sites, b, a);
+    await failOver(sites, b, a);
     assert.equal(await lives(b, token), false);
     if (site === a) {
       await sites.settle(b.write(`${DR}/primary/demote`));
@@ -323,8 +326,7 @@ test('an entity that was disabled or deleted ends with its tokens, and can be en
   await a.write(disabled, { disabled: true });
   await a.send('delete', deleted);
   await a.write(edited, { policies: ['more'] });
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   const alive = await Promise.all([...logins.values()].map(({ token }) => lives(b, token)));
   assert.deepEqual(alive, [false, false, true]);
   await b.write(disabled, { disabled: false });
@@ -438,8 +440,7 @@ for (const [holder, path, body] of [
     await sites.part(a, b);
     await a.send(body ? 'update' : 'delete', path, body);
     await a.send('delete', 'sys/policies/acl/apart');
-    await b.operate('promote');
-    await rejoin(sites, b, a);
+    await failOver(sites, b, a);
     assert.equal(await mayWrite(b, await tokenAt(b)), false);
     assert.equal((await b.read('sys/policies/acl/apart')).status, 404, 'nobody holds that one with another');
     await b.write(await firstSet(b), { all: true });
@@ -453,8 +454,7 @@ test("a lost rule that is narrower than its policy's own waits if it overrides a
   const token = await tokenOf(a, { policies: ['specific', 'forbids'] });
   await sites.part(a, b);
   await a.write(SPECIFIC, policy('kv/* "read", "update"', 'kv/app/x "update"'));
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   assert.deepEqual([await mayWrite(b, token), await waiting(b)], [false, [`ready ${SPECIFIC}`]]);
 });
 
@@ -533,8 +533,7 @@ test("a lost removal from a tenant's group waits only if a member would gain by 
   await sites.part(a, b);
   for (const name of Object.keys(groups))
     await a.write(`shop/identity/group/name/${name}`, { member_entity_ids: [] });
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   const members = async (name: string) =>
     (await b.read(`shop/identity/group/name/${name}`)).at('data.member_entity_ids.length') ?? 0;
   assert.deepEqual([await members('staff'), await members('admins'), (await waiting(b)).length], [0, 1, 1]);
@@ -551,8 +550,7 @@ test('a lost removal from a group is applied, unless it lifts a deny rule or com
   await sites.part(a, b);
   for (const [name, member_entity_ids] of Object.entries(groups))
     await a.write(`identity/group/name/${name}`, { member_entity_ids });
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   const has = async (name: string) =>
     (await b.read(`identity/group/name/${name}`)).text('data.member_entity_ids').includes(leaves);
   assert.deepEqual(await Promise.all(Object.keys(groups).map(has)), [false, true, true]);
@@ -564,8 +562,7 @@ test('a lost mount is still ready after a lost tune of another was put back', as
   await sites.part(a, b);
   await a.write('sys/mounts/new', { type: 'kv' });
   await a.write('sys/mounts/old/tune', { max_lease_ttl: '1h' });
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   await b.write(await firstSet(b), { paths: ['sys/mounts/old/tune'] });
   assert.deepEqual(await waiting(b), ['ready sys/mounts/new']);
 });
@@ -579,8 +576,7 @@ test('a lost disable of an auth method waits for an operator, takes no user alon
   await clock.advance(1);
   await a.send('delete', 'sys/auth/people');
   await clock.advance(2000);
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   assert.deepEqual((await b.send('list', 'auth/people/users')).at('data.keys'), ['stays']);
   assert.match(
     (await drop(sites, a)).text('errors.0'),
@@ -618,8 +614,7 @@ test('the rest of a write whose password was applied is ready, until this cluste
   for (const user of users) await a.write(user, hashOf('a'));
   await sites.part(a, b);
   for (const user of users) await sites.settle(a.write(user, { ...hashOf('b'), token_policies: 'more' }));
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   await b.write(users[1], { token_ttl: 60 });
   assert.deepEqual(await waiting(b), [`ready ${users[0]}`, `conflict ${users[1]}`]);
 });
@@ -655,8 +650,7 @@ test('a set with the only copy of a key is kept until the key is back, and then 
   for (const path of ['transit/keys/new', 'transit/keys/rotated/rotate']) await a.write(path);
   await a.write('sys/mounts/pki', { type: 'pki' });
   await a.write('pki/keys/generate/internal', { key_type: 'ec' });
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   await clock.advance(30_000);
   assert.match(
     (await drop(sites, a)).text('errors.0'),
@@ -710,8 +704,7 @@ test('a set with a lost secret stays until an operator drops it, and force gives
     await a.write('sys/mounts/transit', { type: 'transit' });
     await sites.part(a, b);
     await a.write(path, force ? {} : { data: { v: 1 } });
-    await b.operate('promote');
-    await rejoin(sites, b, a);
+    await failOver(sites, b, a);
     await clock.advance(30_000);
     assert.deepEqual(await waiting(b), [`ready ${path}`]);
     assert.equal((await drop(sites, a, force)).status, 204);
@@ -778,8 +771,7 @@ test('a lost lockout locks again, and a lost unlock is put back', async () => {
   await sites.part(a, b);
   await fail('locked');
   await a.write(`sys/locked-users/${accessor}/unlock/freed`);
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   const locked = async () =>
     (await b.read('sys/locked-users')).at('data.by_namespace.0.mount_accessors.0.alias_identifiers');
   assert.equal(((await locked()) as string[]).length, 2);
@@ -815,8 +807,7 @@ test('a user who left an external group at a lost login leaves it here', async (
   await a.vault.core.store.transact(async (tx) => joinExternalGroup(tx, entity, group));
   await sites.part(a, b);
   await a.vault.core.store.transact(async (tx) => leaveExternalGroup(tx, entity, group));
-  await b.operate('promote');
-  await rejoin(sites, b, a);
+  await failOver(sites, b, a);
   assert.deepEqual((await b.read(`identity/entity/id/${entity}`)).at('data.group_ids'), []);
 });
 
