@@ -145,6 +145,7 @@ test('an old primary learns of a successor that was given another primary in bet
   await b.command((replication) => replication.demote());
   await promote(c);
   await healAndFence(a, c);
+  assert.equal(c.replication.fenced(), false);
 });
 
 test('an old primary that was down while another was promoted is fenced before it acknowledges anything', async () => {
