@@ -97,6 +97,7 @@ async function story(restarts: boolean): Promise<readonly Json[]> {
   await loses(a, b, 0);
   await returns(a, b);
   await planned(b, a);
+  await world.close();
   return seen;
 }
 

@@ -81,6 +81,7 @@ async function runWorld(seed: number): Promise<{ readonly restored: number; read
     assert.deepEqual([root, corrupted], [primary.ledger.head().root, []]);
     assert.equal(serves(primary), true);
   }
+  await world.close();
   return { restored, promoted };
 }
 
