@@ -1,6 +1,6 @@
 /**
  * The seed and the size of a campaign, which is a file named `*.campaign.test.ts`. Both are fixed in the gate. The proof or the search
- * runs the file at full size with a new seed, and resumes it at the first top-level test that has not passed.
+ * runs the file at a larger size with a new seed, and resumes it at the first top-level test that has not passed.
  */
 
 /** The options of the command line that campaigns obey. `npm run search -- --help` describes them. */
@@ -31,13 +31,17 @@ export const SEED: number = Number(process.env['HOLDFAST_TEST_SEED'] ?? 1);
 /** Undefined unless this campaign is named. */
 export const ASKED: Asked | undefined = JSON.parse(process.env['HOLDFAST_TEST_ASKED'] ?? '{}').asked;
 
-export function sized<T>(sizes: { readonly gate: T; readonly proof: T }): T {
-  return IS_PROOF ? sizes.proof : sizes.gate;
+const IS_FULL = process.env['HOLDFAST_TEST_FULL'] === 'true';
+
+/** `full` is the size for `--full`, where the proof has no time for it. */
+export function sized<T>(sizes: { readonly gate: T; readonly proof: T; readonly full?: T }): T {
+  if (!IS_PROOF) return sizes.gate;
+  return IS_FULL ? (sizes.full ?? sizes.proof) : sizes.proof;
 }
 
-/** Returns every case at full size, and the first of every `stride` cases in the gate. */
+/** Returns one of every `stride` cases, which the seed selects; with `--full`, all of them. */
 export function sampleOf<T>(cases: readonly T[], stride: number): readonly T[] {
-  return IS_PROOF ? cases : cases.filter((_, at) => at % stride === 0);
+  return IS_FULL ? cases : cases.filter((_, at) => (at + 1) % stride === SEED % stride);
 }
 
 /** The cases that the command line names, or else `byDefault`. */

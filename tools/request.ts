@@ -10,12 +10,13 @@ export type Request = {
   /** Neither a path nor a campaign is named. */
   readonly isWhole: boolean;
   readonly asked?: Asked;
+  readonly isFull: boolean;
   readonly seed: number | undefined;
   /** What to do with the journal. Undefined for a run without one. */
   readonly journal: 'resume' | 'restart' | 'status' | undefined;
 };
 
-const USAGE = `npm run proof|search -- [FOLDER|FILE]... [--seed N] [--status | --resume | --restart]
+const USAGE = `npm run proof|search -- [FOLDER|FILE]... [--seed N] [--full] [--status | --resume | --restart]
 npm run search -- CAMPAIGN[/CASE]... [--seed N] [--count N] [OPTION]...
 
 The proof gives the verdict on a commit, with real processes. The search tries new seeds: worlds, histories, mutants, crash
@@ -23,6 +24,7 @@ images and fuzzing. Each records its results and times in coverage/, and runs on
 is final until they change. What is named always runs, and is not recorded.
 
   --seed N        in place of a new one: for a replay, or for the whole run after a fix
+  --full          every case of the sweeps, of which the seed otherwise selects a share; takes hours
   --status        lists what has failed, what is missing and what took longest, and runs nothing
   --resume        records a named run too, so that the same command continues it
   --restart       discards the results, and begins with another seed
@@ -79,16 +81,25 @@ export function commandOf(purpose: 'proof' | 'search'): Command {
 
 export async function requestOf(purpose: 'proof' | 'search', args: readonly string[]): Promise<Request> {
   const command = commandOf(purpose);
-  const options = { ...OF_CAMPAIGNS, seed: TEXT, status: FLAG, resume: FLAG, restart: FLAG, list: FLAG };
+  const options = {
+    ...OF_CAMPAIGNS,
+    seed: TEXT,
+    full: FLAG,
+    status: FLAG,
+    resume: FLAG,
+    restart: FLAG,
+    list: FLAG,
+  };
   const { values, positionals: words } = argumentsOf(command, () =>
     parseArgs({ args: [...args], allowPositionals: true, options }),
   );
-  const { seed, status, resume, restart, list, ...given } = values;
+  const { seed, full = false, status, resume, restart, list, ...given } = values;
   const modes = (['status', 'resume', 'restart'] as const).filter((mode) => values[mode]);
   if (modes.length > 1) wrongArgument(command, '--status, --resume and --restart exclude each other');
   const isWhole = words.length === 0;
   const common = {
     isWhole,
+    isFull: full,
     seed: seed === undefined ? undefined : wholeNumber(command, 'seed', seed),
     journal: modes[0] ?? (isWhole ? 'resume' : undefined),
   } as const;

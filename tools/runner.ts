@@ -13,18 +13,18 @@ const LONGEST_SHOWN = 20;
 
 const purpose = process.argv[2] === 'search' ? 'search' : 'proof';
 const request = await requestOf(purpose, process.argv.slice(3));
-const { files, asked, isWhole } = request;
+const { files, asked, isWhole, isFull } = request;
 process.exitCode = (await (request.journal === undefined ? runOnce() : resume())) ? 0 : 1;
 
 function runOnce(): Promise<boolean> {
   const seed = request.seed ?? newSeed();
   console.log(`Campaigns run with --seed ${seed}.`);
-  return runSuite(files, { purpose, seed, asked });
+  return runSuite(files, { purpose, seed, asked, isFull });
 }
 
 async function resume(): Promise<boolean> {
   const revision = revisionOf(ROOT);
-  const named = isWhole ? '' : `-${digestOf(JSON.stringify([files, asked]))}`;
+  const named = isWhole && !isFull ? '' : `-${digestOf(JSON.stringify([files, asked, isFull]))}`;
   const path = join(ROOT, 'coverage', purpose, `${revision}${named}.jsonl`);
   if (request.journal === 'restart') rmSync(path, { force: true });
   const open = () =>
@@ -48,7 +48,7 @@ async function resume(): Promise<boolean> {
     };
     // For an interruption.
     process.once('exit', discardsIfChanged);
-    await runSuite(journal.missing(files), { purpose, seed: journal.seed, asked, journal });
+    await runSuite(journal.missing(files), { purpose, seed: journal.seed, asked, isFull, journal });
     process.off('exit', discardsIfChanged);
     if (discardsIfChanged()) return false;
     // A test file may have been edited meanwhile.
@@ -59,7 +59,7 @@ async function resume(): Promise<boolean> {
   for (const { file, why } of journal.failed()) {
     console.log(`failed   ${file} › ${why.split('\n')[0]}`);
     const replay = why.match(/npm run search -- .*/) ?? [
-      `npm run ${purpose} -- --seed ${journal.seed} ${file}`,
+      `npm run ${purpose} -- --seed ${journal.seed}${isFull ? ' --full' : ''} ${file}`,
     ];
     console.log(`         Replay: ${replay[0]}`);
   }

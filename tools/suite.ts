@@ -33,6 +33,7 @@ export type RunOptions = {
   readonly purpose: Purpose;
   readonly seed: number;
   readonly asked?: Asked | undefined;
+  readonly isFull?: boolean;
   readonly journal?: Journal;
 };
 
@@ -56,7 +57,7 @@ export function filesFor(purpose: Purpose, words: readonly string[]): readonly s
 /** Resolves to whether all tests have passed. The other files still run after a failure, so that one run shows every failure. */
 export async function runSuite(
   files: readonly string[],
-  { purpose, seed, asked, journal }: RunOptions,
+  { purpose, seed, asked, isFull = false, journal }: RunOptions,
 ): Promise<boolean> {
   await prepare(files);
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
@@ -72,6 +73,7 @@ export async function runSuite(
   const env = {
     HOLDFAST_TEST_PURPOSE: purpose,
     HOLDFAST_TEST_SEED: `${seed}`,
+    HOLDFAST_TEST_FULL: `${isFull}`,
     HOLDFAST_TEST_ASKED: JSON.stringify({ asked }),
   };
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ASKED, type Asked, casesAmong, IS_PROOF, SEED } from '../../tools/campaign.ts';
+import { ASKED, type Asked, casesAmong, IS_PROOF, SEED, sized } from '../../tools/campaign.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { endAllOnInterrupt } from '../chaos/world.ts';
 import { choose, cover, formatMoves, mistakeIn, parseMoves, shrink } from './plan.ts';
@@ -49,12 +49,13 @@ test('the fixed runs take every step', () => {
   );
 });
 
-const NEW_STEPS = 10;
+const NEW_STEPS = sized({ gate: 0, proof: 5, full: 10 });
+const NEW_SECRETS = sized({ gate: 0, proof: 100, full: SECRETS });
 const ASKED_STEPS = 20;
 
 function runsOn(shape: Shape): readonly Run[] {
   if (ASKED) return askedRuns(shape, ASKED);
-  const fixed = IN_PROOF.find((one) => one.shape === shape) ?? run(shape.name, SEED, SECRETS, '');
+  const fixed = IN_PROOF.find((one) => one.shape === shape) ?? run(shape.name, SEED, NEW_SECRETS, '');
   return [{ ...fixed, moves: choose(shape, SEED, fixed.moves.length + NEW_STEPS, [], fixed.moves) }];
 }
 

@@ -23,7 +23,7 @@ import {
 } from '../../acceptance/nodes/mishaps.ts';
 import { readSecrets, type Secrets, writeSecrets } from '../../acceptance/nodes/secrets.ts';
 
-const SECRETS = sized({ gate: 1_000, proof: 20_000 });
+const SECRETS = sized({ gate: 1_000, proof: 2_000, full: 20_000 });
 const SECRETS_PER_KEY = 50;
 
 async function termOf(cluster: Cluster): Promise<number> {
