@@ -137,6 +137,18 @@ test('the token goes to no other cluster, and follows no redirect', async (t) =>
   );
 });
 
+test('a header goes only to the address that the operator gave', async (t) => {
+  const { one, two, report, doctor } = await cluster(t);
+  await using balancer = await fakeServer();
+  balancer.answer(HEALTH, json({ sealed: false, cluster_id: 'a' }));
+  one.answer(`${DOCTOR}/node`, report(0, { public_addr: balancer.address }));
+  assert.match(await doctor('-header=X-Proxy-Key=secret'), /^0 .* healthy: 2 nodes checked/);
+  assert.deepEqual(
+    [one, two, balancer].map((server) => server.takeAsked().some(({ headers }) => headers['x-proxy-key'])),
+    [true, false, false],
+  );
+});
+
 test('an unverified address gets no request, unless the operator names it', async (t) => {
   let requests = 0;
   await using server = createServer(selfSigned(), (_, response) => response.end(String(++requests)));

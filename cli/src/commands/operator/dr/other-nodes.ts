@@ -7,17 +7,25 @@ import { ApiError } from '../../../client/errors.ts';
 import { tlsFiles } from '../../../client/tls-files.ts';
 import { RequestError } from '../../../failure.ts';
 
+/**
+ * Returns a client for another node, which sends `token` and no other secret. The operator's headers may hold the credential of a
+ * proxy, so they stay with the address for which they were given. A request is not retried, and follows no redirect.
+ */
+export function clientAt(client: Client, address: string, token: string, timeoutMs: number): Client {
+  return client.forPreflight().with({
+    address: parseAddress(address),
+    token,
+    headers: [],
+    followRedirects: false,
+    transport: { ...client.settings.transport, timeoutMs, maxRetries: 0 },
+  });
+}
+
 /** Returns a client for `address` that sends no secret. It does not verify TLS, because another site may have another CA. */
 export function anonymousAt(client: Client, address: string, timeoutMs: number): Client {
   const { transport } = client.settings;
   const tls = tlsFiles({ ...transport.tls.names, serverName: '', skipVerify: true });
-  return client.forPreflight().with({
-    address: parseAddress(address),
-    token: '',
-    headers: [],
-    followRedirects: false,
-    transport: { ...transport, tls, timeoutMs, maxRetries: 0 },
-  });
+  return clientAt(client.with({ transport: { ...transport, tls } }), address, '', timeoutMs);
 }
 
 /** Whether a connection to `address` would be verified, or would stay on this machine. The operator vouches for those in `given`. */

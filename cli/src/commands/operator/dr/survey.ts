@@ -4,7 +4,6 @@ import { nodeHealthOf } from '@holdfast/api/node-health';
 import type { Examiner } from '@holdfast/api/survey/examine';
 import type { Survey } from '@holdfast/api/survey/survey';
 import { isStatusPath, type Read, surveyDeployment } from '@holdfast/api/survey/walk';
-import { parseAddress } from '../../../client/address.ts';
 import type { Client } from '../../../client/client.ts';
 import { isStatusClosed } from '../../../client/dr-status.ts';
 import { ApiError, isSealedError, TransportError } from '../../../client/errors.ts';
@@ -12,7 +11,7 @@ import type { BaseCall } from '../../../command.ts';
 import { variable } from '../../../environment.ts';
 import { RequestError } from '../../../failure.ts';
 import { cachedSites, cacheSites } from './known-clusters.ts';
-import { anonymousAt, healthOrDown, isVerified } from './other-nodes.ts';
+import { anonymousAt, clientAt, healthOrDown, isVerified } from './other-nodes.ts';
 import { toPlain } from './responses.ts';
 import { isBatchToken } from './secret-flag.ts';
 
@@ -38,9 +37,10 @@ export async function readDeployment(
   examiner?: Examiner,
 ): Promise<Survey> {
   const { transport, token, list, address: own } = given.settings;
+  const timeoutMs = timeoutOr(call, given, READ_MS_MAX);
   const client = given.forPreflight().with({
     address: list?.current ?? own,
-    transport: { ...transport, timeoutMs: timeoutOr(call, given, READ_MS_MAX), maxRetries: 0 },
+    transport: { ...transport, timeoutMs, maxRetries: 0 },
     warn: () => undefined,
   });
   const isWeb = (address: string) => /^https?:$/.test(URL.parse(address)?.protocol ?? '');
@@ -64,16 +64,7 @@ export async function readDeployment(
       isVerified: (address) => isVerified(client, address, examiner?.addresses),
       health,
       at: (address, token) =>
-        isWeb(address)
-          ? readerOf(
-              client.with({
-                address: parseAddress(address),
-                token,
-                headers: [],
-                followRedirects: false,
-              }),
-            )
-          : readNothing,
+        isWeb(address) ? readerOf(clientAt(client, address, token, timeoutMs)) : readNothing,
       examiner,
     },
   });

@@ -8,13 +8,12 @@ import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { Examiner } from '@holdfast/api/survey/examine';
 import type { Examination, Survey, Visit } from '@holdfast/api/survey/survey';
 import { type Obstacle, obstacle } from '@holdfast/api/survey/token-rule';
-import { parseAddress } from '../../../../client/address.ts';
 import type { Client } from '../../../../client/client.ts';
 import { DR_STATUS } from '../../../../client/dr-status.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
 import type { BaseCall } from '../../../../command.ts';
 import { RequestError } from '../../../../failure.ts';
-import { healthOf } from '../other-nodes.ts';
+import { clientAt, healthOf } from '../other-nodes.ts';
 import { toPlain } from '../responses.ts';
 import { readDeployment, readerOf } from '../survey.ts';
 
@@ -38,18 +37,12 @@ export async function examineDeployment(
   }
   const { role } = first.report;
   if (role === 'none') return { sites: [], role };
-  const at = (address: string, token: string, timeoutMs: number) =>
-    client.with({
-      address: parseAddress(address),
-      token,
-      transport: { ...client.settings.transport, timeoutMs, maxRetries: 0 },
-    });
   const status = await readerOf(client)<AnyStatus>(DR_STATUS);
   const survey = await readDeployment(call, client, status ?? new RequestError('no status'), {
     ...options,
     first,
-    health: (address) => healthOf(at(address, '', HEALTH_MS_MAX), address).catch(obstacleOf),
-    report: (address, token) => visit(at(address, token, REPORT_MS_MAX), options),
+    health: (address) => healthOf(clientAt(client, address, '', HEALTH_MS_MAX), address).catch(obstacleOf),
+    report: (address, token) => visit(clientAt(client, address, token, REPORT_MS_MAX), options),
   });
   return { ...survey, role };
 }
