@@ -81,6 +81,10 @@ export async function declared(): Promise<readonly Declared[]> {
   return found;
 }
 
+/** Declarations as the first argument of a function that makes routes, or a list of them that is mapped to such a function. */
+const BINDING =
+  /\b(?:systemRoutes?|routes?|entryRoute)\(\s*(\w+|\[[\w\s,]*\])|(\w+)\.map\(\(endpoint\) => \w+Route\(/g;
+
 /** Returns, for each declaration's name, the files that bind handlers to it. */
 export function handlerBindings(): ReadonlyMap<string, readonly string[]> {
   const tied = new Map<string, string[]>();
@@ -89,8 +93,9 @@ export function handlerBindings(): ReadonlyMap<string, readonly string[]> {
   );
   for (const path of files) {
     const text = readFileSync(join(ROOT, path), 'utf8');
-    for (const found of text.matchAll(/\b(?:systemRoutes?|routes?)\(\s*(\w+|\[[\w\s,]*\])/g)) {
-      for (const name of found[1]?.match(/\w+/g) ?? []) tied.set(name, [...(tied.get(name) ?? []), path]);
+    for (const [, named, mapped] of text.matchAll(BINDING)) {
+      for (const name of (named ?? mapped)?.match(/\w+/g) ?? [])
+        tied.set(name, [...(tied.get(name) ?? []), path]);
     }
   }
   return tied;

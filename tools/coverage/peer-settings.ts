@@ -22,13 +22,16 @@ export const TCP_LISTENER: Decisions = {
     'server/src/http/tls.system.test.ts': {
       address: '127.0.0.1:9000',
       tls_disable: true,
-      ...each('tls_cert_file tls_key_file tls_client_ca_file', 'other.pem'),
+      tls_client_ca_file: 'other.pem',
       tls_min_version: 'tls13',
       tls_max_version: 'tls12',
       tls_cipher_suites: 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
       ...each('tls_require_and_verify_client_cert tls_disable_client_certs', true),
     },
-    'tools/cluster/node.ts': { cluster_address: '127.0.0.1:9001' },
+    'tools/cluster/node.ts': {
+      cluster_address: '127.0.0.1:9001',
+      ...each('tls_cert_file tls_key_file', 'other.pem'),
+    },
     'server/src/http/listener-settings.system.test.ts': {
       tls_auto_reload: true,
       tls_key_exchange_preferences: ['X25519'],
