@@ -10,7 +10,7 @@ import {
   shownFields,
   withGiven,
 } from '../../../model/logical/field-table.ts';
-import { NO_CONTENT } from '../../../model/logical/request.ts';
+import { type Json, NO_CONTENT } from '../../../model/logical/request.ts';
 import { getFrozenJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx, Tx } from '../../../storage/barrier/store.ts';
 import { checkMaxVersions } from './numbers.ts';
@@ -51,6 +51,16 @@ export const kvV2ConfigRoute = route(kvV2Config, {
 
 export async function loadSettings(view: ReadTx): Promise<Settings> {
   return (await getFrozenJson<Settings>(view, KEY)) ?? DEFAULT_SETTINGS;
+}
+
+/** Returns only the settings of a secret. An optional one that is off is undefined, so equal settings have the same JSON. */
+export function settingsOf(secret: Settings): Settings {
+  const values: Json = secret;
+  const settings = Object.entries(SETTINGS_FIELDS).map(([name, row]) => [
+    name,
+    'optional' in row ? values[name] || undefined : values[name],
+  ]);
+  return Object.fromEntries(settings);
 }
 
 function storeSettings(view: Tx, settings: Settings): void {

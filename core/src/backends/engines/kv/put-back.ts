@@ -40,7 +40,7 @@ import {
   storeVersion,
   versionKey,
 } from '../kv-v2/secrets.ts';
-import { loadSettings } from '../kv-v2/settings.ts';
+import { loadSettings, settingsOf } from '../kv-v2/settings.ts';
 
 type LostSecret = {
   readonly name: string;
@@ -131,17 +131,8 @@ async function restrictions(at: PutBackContext, rows: LostRows): Promise<readonl
   const isRecreated = at.untouched && history.createdTime !== here.createdTime;
   const found: Restriction[] = [];
   if (isRecreated || destroyed.length + deleted.length > 0) found.push({ name });
-  if (!sameJson(limitsOf(history), limitsOf(here))) found.push({ kind: 'metadata', name });
+  if (!sameJson(settingsOf(history), settingsOf(here))) found.push({ kind: 'metadata', name });
   return found;
-}
-
-function limitsOf({ maxVersions, casRequired, deleteVersionAfterMs, metadataCasRequired }: History) {
-  return {
-    maxVersions,
-    casRequired,
-    deleteVersionAfterMs,
-    metadataCasRequired: metadataCasRequired || undefined,
-  };
 }
 
 /** Gives merged metadata a version number above both clusters', so that no client has read it. */
@@ -187,7 +178,7 @@ function withLostMetadata(here: History, lost: History): History {
   const versions = { ...here.versions };
   for (const { number, theirs } of sharedVersions(lost, here))
     if (!theirs.destroyed) versions[number] = theirs;
-  return { ...here, ...limitsOf(lost), customMetadata: lost.customMetadata, versions };
+  return { ...here, ...settingsOf(lost), customMetadata: lost.customMetadata, versions };
 }
 
 function nameOf(key: string): string | undefined {
@@ -259,7 +250,7 @@ async function isMerged(
   const current = await currentDocument(at, name);
   if (action === 'delete') return current === undefined;
   if (document !== undefined) return sameValue(current, document);
-  return history !== undefined && sameJson({ ...here, ...limitsOf(here) }, withLostMetadata(here, history));
+  return history !== undefined && sameJson({ ...here, ...settingsOf(here) }, withLostMetadata(here, history));
 }
 
 async function currentDocument(at: PutBackContext, name: string): Promise<Bytes | undefined> {

@@ -37,7 +37,7 @@ import {
   storeVersion,
   versionKey,
 } from '../kv-v2/secrets.ts';
-import { loadSettings } from '../kv-v2/settings.ts';
+import { loadSettings, settingsOf } from '../kv-v2/settings.ts';
 
 type SnapshotMount = RecoveryContext['past'];
 
@@ -136,15 +136,6 @@ function hasVersions(mount: MountEntry): boolean {
 /** Returns a secret's history in the snapshot. The mount may have been upgraded to versions only later. */
 function historyAt({ view, mount, time }: SnapshotMount, name: string): Promise<History | undefined> {
   return loadHistory({ view, mount: hasVersions(mount) ? mount : { ...mount, versionedSince: time } }, name);
-}
-
-function settingsOf({
-  maxVersions,
-  casRequired,
-  deleteVersionAfterMs,
-  metadataCasRequired = false,
-}: History): unknown {
-  return [maxVersions, casRequired, deleteVersionAfterMs, metadataCasRequired];
 }
 
 function numbersOf({ versions }: History): readonly number[] {

@@ -9,13 +9,13 @@ import { encodeDocument, readDocument } from '../../../backends/engines/document
 import { V1_PREFIX } from '../../../backends/engines/kv-v1/secret.ts';
 import { type History, upgradedHistory, type Version } from '../../../backends/engines/kv-v2/history.ts';
 import { importSecret, migratedHistory, migratedVersion } from '../../../backends/engines/kv-v2/import.ts';
-import { SETTINGS_FIELDS } from '../../../backends/engines/kv-v2/settings.ts';
+import { SETTINGS_FIELDS, settingsOf } from '../../../backends/engines/kv-v2/settings.ts';
 import { type Bytes, text, toHex, utf8 } from '../../../base/bytes.ts';
 import { ENTRY_BYTES_MAX } from '../../../base/limits.ts';
 import { paceOf, runPaced } from '../../../base/pace.ts';
 import { backendOf } from '../../../model/mounts/table.ts';
 import type { Converter, Item, Section } from '../../contract/converter.ts';
-import { requestOf } from '../../contract/fields.ts';
+import { entryOf, requestOf } from '../../contract/fields.ts';
 import { messageOf, msOf, PAIR, pairsOf, TIME, timeOf, timeTextOf } from '../../source/protobuf.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf, Stored } from '../../source/stored.ts';
@@ -204,17 +204,20 @@ function historyOf(metadata: Decoded<typeof METADATA>, product: Item['product'])
       deletedBy: author(version?.deletedBy),
     });
   }
+  const known = { deleteVersionAfterMs: msOf(metadata.deleteVersionAfter) };
+  // The stored entry has `metadataVersion` before the last setting.
+  const { deleteVersionAfterMs, ...settings } = settingsOf(
+    entryOf(SETTINGS_FIELDS, new Stored(metadata), known),
+  );
   const history: History = {
     versions,
     currentVersion: metadata.currentVersion,
     oldestVersion: metadata.oldestVersion,
     createdTime: timeOf(metadata.createdTime) ?? 0,
     updatedTime: timeOf(metadata.updatedTime) ?? 0,
-    maxVersions: metadata.maxVersions,
-    casRequired: metadata.casRequired,
-    metadataCasRequired: metadata.metadataCasRequired || undefined,
+    ...settings,
     metadataVersion: metadata.currentMetadataVersion || (product === 'vault' ? undefined : 0),
-    deleteVersionAfterMs: msOf(metadata.deleteVersionAfter),
+    deleteVersionAfterMs,
     customMetadata: metadata.customMetadata.length === 0 ? null : pairsOf(metadata.customMetadata),
   };
   return migratedHistory(history, {

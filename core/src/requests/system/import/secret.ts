@@ -4,15 +4,23 @@ import { sysImportSecret } from '@holdfast/api/endpoints/sys-import';
 import { encodeDocument } from '../../../backends/engines/document.ts';
 import type { History, Version } from '../../../backends/engines/kv-v2/history.ts';
 import { importSecret, migratedHistory, migratedVersion } from '../../../backends/engines/kv-v2/import.ts';
-import { checkMaxVersions } from '../../../backends/engines/kv-v2/numbers.ts';
 import { loadHistoryToChange } from '../../../backends/engines/kv-v2/secrets.ts';
+import { SETTINGS_FIELDS, settingsOf } from '../../../backends/engines/kv-v2/settings.ts';
 import { mapPaced, type Pace, paceOf } from '../../../base/pace.ts';
 import { withSubject } from '../../../model/logical/context.ts';
 import { parseCustomMetadata } from '../../../model/logical/custom-metadata.ts';
+import { eachRow, withGiven } from '../../../model/logical/field-table.ts';
 import { type Json, NO_CONTENT } from '../../../model/logical/request.ts';
 import { systemRoute } from '../../kernel/core.ts';
 import { subjectOfField } from '../mount-subject.ts';
 import { fieldsOf, mountViewAt, objectOf, timeOf } from './given.ts';
+
+/** The source's age of deletion is stored as it is. */
+const IMPORTED_FIELDS = {
+  ...SETTINGS_FIELDS,
+  deleteVersionAfterMs: { ...SETTINGS_FIELDS.deleteVersionAfterMs, parse: (ms: number) => ms },
+};
+const SETTING_TYPES = Object.fromEntries(eachRow(SETTINGS_FIELDS).map(([api, { type }]) => [api, type]));
 
 export const secretRoute = withSubject(
   systemRoute(sysImportSecret, {
@@ -37,14 +45,13 @@ async function historyOf(metadata: Json, pace: Pace): Promise<History> {
     oldest_version: 'int',
     created_time: 'string',
     updated_time: 'string',
-    max_versions: 'int',
-    cas_required: 'bool',
-    metadata_cas_required: 'bool',
     current_metadata_version: 'int',
-    delete_version_after: 'duration',
     custom_metadata: 'map',
   });
   const { current_version: currentVersion = 0, oldest_version: oldestVersion = 0, versions = {} } = given;
+  const fields = fieldsOf('metadata', metadata, SETTING_TYPES);
+  // The stored entry has `metadataVersion` before the last setting.
+  const { deleteVersionAfterMs, ...settings } = settingsOf(withGiven(IMPORTED_FIELDS, undefined, { fields }));
   const numbers = Object.keys(versions);
   const history: History = {
     versions: Object.fromEntries(
@@ -54,11 +61,9 @@ async function historyOf(metadata: Json, pace: Pace): Promise<History> {
     oldestVersion,
     createdTime: timeOf(given.created_time) ?? 0,
     updatedTime: timeOf(given.updated_time) ?? 0,
-    maxVersions: checkMaxVersions(given.max_versions ?? 0),
-    casRequired: given.cas_required ?? false,
-    metadataCasRequired: given.metadata_cas_required || undefined,
+    ...settings,
     metadataVersion: given.current_metadata_version,
-    deleteVersionAfterMs: given.delete_version_after ?? 0,
+    deleteVersionAfterMs,
     customMetadata: parseCustomMetadata(given.custom_metadata ?? {}, false),
   };
   return migratedHistory(history, {
