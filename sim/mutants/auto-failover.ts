@@ -64,7 +64,7 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'heartbeats-wait-behind-bulk-data',
     file: 'replication/skeleton/session.ts',
-    find: 'if (this.#bulk?.kinds.has(frame.kind))',
+    find: 'if (this.#bulkKinds.has(frame.kind))',
     replace: 'if (false)',
     breaks: 'a backlog on a slow link ends the write lease',
     profile: 'witness-wan',

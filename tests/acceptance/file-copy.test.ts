@@ -4,10 +4,13 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { FRAME_BYTES_MAX } from '../../core/src/base/limits.ts';
 import { createScope } from '../../core/src/base/scope.ts';
 import { dialPrimary } from '../../core/src/replication/dr/protocol/dial.ts';
+import type { Frame } from '../../core/src/replication/dr/protocol/frames.ts';
 import { helloOf } from '../../core/src/replication/dr/protocol/greeting.ts';
 import { linkOfPayload } from '../../core/src/replication/link/enroll/activation.ts';
+import { BulkLane, isLaneFrame } from '../../core/src/replication/link/frames/bulk-lane.ts';
 import { expectFrame } from '../../core/src/replication/link/frames/channel.ts';
 import { PIECE_BYTES_MAX } from '../../core/src/storage/ledger/copy/by-files.ts';
 import { STORE_FORMAT } from '../../core/src/storage/ledger/folder/checked-file.ts';
@@ -41,19 +44,20 @@ async function trafficOf(a: Site): Promise<Buffer> {
     clusterAddresses: [],
   };
   const hello = helloOf(env, self, link.secondaryId, 'follow', undefined);
-  const { channel } = await dialPrimary(
-    env,
-    tlsNetwork(clusterPort([], env.log)),
-    link,
-    hello,
-    createScope().signal,
-  );
+  const { signal } = createScope();
+  const { channel } = await dialPrimary(env, tlsNetwork(clusterPort([], env.log)), link, hello, signal);
+  const lane = new BulkLane<Frame>(env, channel, FRAME_BYTES_MAX, signal);
+  const receive = async (): Promise<Frame | undefined> => {
+    const read = await channel.receiveWithin(ANSWER_MS);
+    const frame = read && lane.take(read);
+    return frame && isLaneFrame(frame) ? receive() : frame;
+  };
   await channel.send({ kind: 'checkpoint-request', id: 1, format: STORE_FORMAT });
-  const { checkpoint } = expectFrame(await channel.receiveWithin(ANSWER_MS), 'checkpoint-answer');
+  const { checkpoint } = expectFrame(await receive(), 'checkpoint-answer');
   const received: Uint8Array[] = [Buffer.from(JSON.stringify(checkpoint))];
   do {
     await channel.send({ kind: 'piece-request', id: 2, bytes: PIECE_BYTES_MAX });
-    received.push(expectFrame(await channel.receiveWithin(ANSWER_MS), 'piece-answer').piece);
+    received.push(expectFrame(await receive(), 'piece-answer').piece);
   } while (received.at(-1)?.length !== 0);
   channel.close();
   return Buffer.concat(received);

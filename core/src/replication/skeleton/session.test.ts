@@ -15,6 +15,7 @@ test('a peer is not silent while the bytes of a large frame arrive', async () =>
   const session = new Session(
     env,
     channel as unknown as FrameChannel<AnyFrame>,
+    new Set(),
     'primary',
     createScope().signal,
   );

@@ -5,7 +5,7 @@
  * Invariants
  *   R20  One reader handles each frame before it reads the next, so TCP slows a faster peer down.
  *   -    A peer that sends no byte or reads none for `LINK_SILENCE_MS_MAX` is disconnected. A frame may take any time.
- *   -    No heartbeat waits for a response that `respond` runs, nor, after `interleave`, behind a bulk frame.
+ *   -    No heartbeat waits for a response that `respond` runs, nor behind a bulk frame.
  *   -    A task that fails ends the session. No task and no request outlives `run`.
  */
 import { AssertionError, assert } from '../../base/assert.ts';
@@ -70,12 +70,20 @@ export class Session<F extends AnyFrame> {
   readonly #owned: Closable[] = [this.#requests];
   readonly #responses = new Mutex();
   #responding = 0;
-  #bulk: { readonly lane: BulkLane<F>; readonly kinds: ReadonlySet<F['kind']> } | undefined;
+  readonly #lane: BulkLane<F>;
+  readonly #bulkKinds: ReadonlySet<F['kind']>;
   #reader: Reader = { kind: 'new' };
   #lastHeardMonotonic: number;
   #failure: unknown;
 
-  constructor(env: Env, channel: FrameChannel<F>, peer: 'primary' | 'secondary', parent: Signal) {
+  /** The bulk lane sends frames of `bulkKinds` in parts, so that others can overtake them. `take` also gets the `LANE_FRAMES`. */
+  constructor(
+    env: Env,
+    channel: FrameChannel<F>,
+    bulkKinds: ReadonlySet<F['kind']>,
+    peer: 'primary' | 'secondary',
+    parent: Signal,
+  ) {
     this.connection = channel.connection;
     this.#env = env;
     this.#channel = channel;
@@ -83,6 +91,10 @@ export class Session<F extends AnyFrame> {
     this.#scope = createScope(parent);
     this.#lastHeardMonotonic = env.clock.monotonic();
     this.signal = this.#scope.signal;
+    this.#bulkKinds = bulkKinds;
+    // Every protocol of a session has the lane's frames.
+    const withLane = channel as FrameChannel<F | LaneFrame>;
+    this.#lane = new BulkLane<F>(env, withLane, this.#peer.frameBytesMax, this.signal);
     this.signal.addEventListener('abort', () => this.close(), { once: true });
   }
 
@@ -118,24 +130,14 @@ export class Session<F extends AnyFrame> {
     if (this.#failure !== undefined) throw this.#failure;
   }
 
-  /**
-   * Enables the bulk lane, which sends frames of `kinds` in parts so that other frames can overtake them. Call it before `run`,
-   * if the peer does the same. `take` then also receives the `LANE_FRAMES`.
-   */
-  interleave(kinds: ReadonlySet<F['kind']>): void {
-    // Only a protocol that has the lane's frames interleaves.
-    const channel = this.#channel as FrameChannel<F | LaneFrame>;
-    this.#bulk = { lane: new BulkLane<F>(this.#env, channel, this.#peer.frameBytesMax, this.signal), kinds };
-  }
-
-  /** The throughput towards the peer. Undefined without `interleave`. */
-  throughput(): Throughput | undefined {
-    return this.#bulk?.lane.throughput();
+  /** The throughput towards the peer. */
+  throughput(): Throughput {
+    return this.#lane.throughput();
   }
 
   /** Sends a frame. The reader must not wait for a bulk frame to be sent, and uses `respond` instead. */
   send(frame: F): Promise<void> {
-    if (this.#bulk?.kinds.has(frame.kind)) return this.#bulk.lane.send(frame);
+    if (this.#bulkKinds.has(frame.kind)) return this.#lane.send(frame);
     return this.#channel.sendWithin(frame, LINK_SILENCE_MS_MAX, 'silence');
   }
 
@@ -146,28 +148,21 @@ export class Session<F extends AnyFrame> {
   request<K extends F['kind']>(frame: F, kind: K): Promise<Extract<F, { readonly kind: K }>> {
     const { responseMs, late } = this.#peer;
     const wait = createScope();
-    const silence = untilStalled(
-      this.#env.timers,
-      responseMs,
-      () => this.#bulk?.lane.partBytesRead ?? 0,
-      wait.signal,
-    );
+    const silence = untilStalled(this.#env.timers, responseMs, () => this.#lane.partBytesRead, wait.signal);
     return Promise.race([
       this.#requests.request({ kind }, () => this.send(frame)),
       silence.then(() => Promise.reject(new Fault(late))),
     ]).finally(() => void wait.end());
   }
 
-  /** For the reader: runs `work` concurrently, in the order of the requests. The reader waits only if the peer floods it. */
+  /** For the reader: runs `work` concurrently, in the order of the requests. Throws MalformedFrame if the peer floods it. */
   async respond(work: () => Promise<void>): Promise<void> {
-    const isFull = this.#responding >= RESPONSES_MAX;
-    if (isFull && this.#bulk !== undefined) throw new MalformedFrame('too many requests at once');
+    if (this.#responding >= RESPONSES_MAX) throw new MalformedFrame('too many requests at once');
     this.#responding += 1;
     const done = this.#responses
       .run(async () => (this.signal.aborted ? undefined : work()))
       .finally(() => this.#responding--);
     this.spawn(() => done);
-    if (isFull) await done;
   }
 
   /** Passes a received response to the `request` that waits for it. */
@@ -224,7 +219,7 @@ export class Session<F extends AnyFrame> {
     this.#reader = { kind: 'busy' };
     if (frame === undefined) return undefined;
     this.#lastHeardMonotonic = clock.monotonic();
-    // As in `interleave`.
-    return this.#bulk === undefined ? frame : (this.#bulk.lane.take(frame) as F);
+    // As in the constructor.
+    return this.#lane.take(frame) as F;
   }
 }

@@ -84,8 +84,8 @@ export class Shipper<F> {
   }
 
   /** Returns the connection's throughput together with the rate of the writes that it must carry. */
-  load(throughput: Throughput | undefined): LinkLoad | undefined {
-    return throughput && { ...throughput, writeRate: this.#written.perSecond() };
+  load(throughput: Throughput): LinkLoad {
+    return { ...throughput, writeRate: this.#written.perSecond() };
   }
 
   get hasStarted(): boolean {

@@ -18,7 +18,7 @@ import { SessionTable } from '../../skeleton/session-table.ts';
 import { FileServer } from '../../sync/file-server.ts';
 import { seekSuccessor } from '../fencing/seek-successor.ts';
 import { type KnownSecondary, listSecondaries, REGISTRY } from '../known-secondaries.ts';
-import { ALPN_DR, DR_CODEC, type Frame } from '../protocol/frames.ts';
+import { ALPN_DR, BULK_KINDS, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import type { Hello } from '../protocol/handshake.ts';
 import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
@@ -129,7 +129,7 @@ export class DrServer {
     const admitted = await new Handshake(this.#parts, { ...caller, isConnectedElsewhere }).run(signal);
     if (admitted === undefined) return;
     const { id } = admitted.secondary;
-    const sender = this.#senderOf(new Session(env, channel, 'secondary', signal), admitted);
+    const sender = this.#senderOf(new Session(env, channel, BULK_KINDS, 'secondary', signal), admitted);
     await this.sessions.serve(sender, async () => (await secondaryByPin(barrier, pin))?.id === id);
     this.#parts.guard.wake();
   }

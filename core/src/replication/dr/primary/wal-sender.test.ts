@@ -5,7 +5,7 @@ import { Session } from '../../skeleton/session.ts';
 import { FileServer } from '../../sync/file-server.ts';
 import { EMPTY_HELLO } from '../../testing/frames.ts';
 import { alone } from '../../testing/pair.ts';
-import { channelOver, DR_CODEC, type Frame } from '../protocol/frames.ts';
+import { BULK_KINDS, channelOver, DR_CODEC, type Frame } from '../protocol/frames.ts';
 import { WalSender } from './wal-sender.ts';
 
 for (const first of [
@@ -56,7 +56,13 @@ async function keepsLog(first: Frame): Promise<void> {
     reportsDigest: () => '',
     confirmed: () => undefined,
     connected: () => undefined,
-    session: new Session(a.env, channelOver(connection, a.env), 'secondary', createScope().signal),
+    session: new Session(
+      a.env,
+      channelOver(connection, a.env),
+      BULK_KINDS,
+      'secondary',
+      createScope().signal,
+    ),
     hello: EMPTY_HELLO,
     self: () => ({ apiAddress: '', clusterAddresses: [] }),
     successorsAt: () => [],

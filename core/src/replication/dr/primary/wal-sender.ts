@@ -31,7 +31,7 @@ import type { SyncRequest } from '../../sync/frames.ts';
 import { intactEntriesOf, repairFromPeer, reportRepaired } from '../../sync/intact-copies.ts';
 import { serveSyncRequest, serveTrieRequest } from '../../sync/server.ts';
 import { VerificationRequests } from '../../sync/verification.ts';
-import { BULK_KINDS, type Frame, type FrameKind } from '../protocol/frames.ts';
+import type { Frame, FrameKind } from '../protocol/frames.ts';
 import type { Hello, ReportedSuccessor } from '../protocol/handshake.ts';
 import type { Ping } from '../protocol/heartbeat.ts';
 import type { SealReport } from '../protocol/seal-report.ts';
@@ -125,7 +125,6 @@ export class WalSender implements Sender<SessionView> {
     this.#peer = { id, clusterId, clusterName, instanceId, ...build };
     this.#lease = new LeaseRequests(env.clock, deps.leaseAsked);
     session.own(this.#entries);
-    if (hello.interleaves) session.interleave(BULK_KINDS);
     this.#files = deps.files;
     this.#verification = new VerificationRequests(ledger.integrity);
     const unmeasured = { clockSkewMs: 0, roundTripMs: 0, canaryAgeMs: 0, strandedRecords: 0 };

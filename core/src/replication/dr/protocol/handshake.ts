@@ -33,8 +33,8 @@ const CLUSTER_NAME = appended(shown(NAME_LENGTH_MAX), '');
 /** The Vault version that the sender's clients see. */
 const API_LEVEL = appended(shown(NAME_LENGTH_MAX), '');
 /**
- * Whether large frames may be sent in parts between small ones, and a file copy may be resumed. A hello offers both, and a
- * welcome accepts them.
+ * Whether large frames may be sent in parts between small ones, and a file copy may be resumed. Every session does both.
+ * A peer of 0.5.0 reads the flag, so a hello that begins a session sets it, and the welcome repeats it.
  */
 const INTERLEAVES = appended(flag, false);
 const ABILITIES: Field<Abilities> = struct({ format: number, types: NAMES, features: defaulted(NAMES, []) });

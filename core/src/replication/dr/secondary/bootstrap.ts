@@ -81,7 +81,7 @@ export class DrBootstrap extends Bootstrap {
       { ...hello, interleaves: true },
       signal,
     );
-    const connection = new PrimaryConnection(env, { channel, welcome }, handlerOf(identity, tracker), signal);
+    const connection = new PrimaryConnection(env, channel, handlerOf(identity, tracker), signal);
     try {
       tracker.connected({ primaryClusterId: welcome.clusterId });
       tracker.recordBootstrapContact(welcome.head);

@@ -62,15 +62,9 @@ export class PrimaryConnection {
   #isRotating = false;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(
-    env: Env,
-    { channel, welcome }: Pick<Dialled, 'channel' | 'welcome'>,
-    handler: FrameHandler,
-    parent: Signal,
-  ) {
+  constructor(env: Env, channel: Dialled['channel'], handler: FrameHandler, parent: Signal) {
     this.#env = env;
-    this.#session = new Session(env, channel, 'primary', parent);
-    if (welcome.interleaves) this.#session.interleave(BULK_KINDS);
+    this.#session = new Session(env, channel, BULK_KINDS, 'primary', parent);
     this.#handler = handler;
     this.sync = this.#session.own(
       new SyncRequests<SyncRequest | FileRequest>((request) => this.#session.send(request)),

@@ -62,7 +62,7 @@ export class WalReceiver implements Receiver, FrameHandler {
     this.#dialled = dialled;
     this.#software = softwareOf(dialled.welcome);
     this.#scope = createScope(parent);
-    this.#connection = new PrimaryConnection(context.env, dialled, this, parent);
+    this.#connection = new PrimaryConnection(context.env, dialled.channel, this, parent);
     this.#adoptKeys = adoptKeysOver(context, this.#connection);
     this.#announced.add(dialled.welcome.head.index, {
       primaryTime: dialled.welcome.time,

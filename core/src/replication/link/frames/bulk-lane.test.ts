@@ -39,9 +39,13 @@ function linked(bytesPerSecond: number, roundTripMs: number) {
       close: () => undefined,
     };
     const channel = new FrameChannel<Frame>(connection, new FrameCodec<Frame>(FRAMES), env);
-    const session = new Session(env, channel, side === 0 ? 'secondary' : 'primary', createScope().signal);
-    session.interleave(new Set(['bulk']));
-    return session;
+    return new Session(
+      env,
+      channel,
+      new Set(['bulk'] as const),
+      side === 0 ? 'secondary' : 'primary',
+      createScope().signal,
+    );
   });
   assert.ok(sender && receiver);
   const received: { bytes: Bytes; time: number }[] = [];
@@ -68,10 +72,10 @@ for (const [bytesPerSecond, roundTripMs] of [
     sender.heartbeat(() => sender.send({ kind: 'beat', sent: Math.floor(clock.monotonic()) }));
     assert.deepEqual(sender.throughput(), { capacity: undefined, isSaturated: false });
     await clock.advance(15_000);
-    const { capacity = 0, isSaturated } = sender.throughput() ?? {};
+    const { capacity = 0, isSaturated } = sender.throughput();
     assert.ok(isSaturated && Math.abs(capacity / bytesPerSecond - 1) < 0.1, `${capacity}`);
     await clock.advance(15_000);
-    assert.equal(sender.throughput()?.isSaturated, false);
+    assert.equal(sender.throughput().isSaturated, false);
     assert.deepEqual(
       received.map((each, at) => Buffer.compare(each.bytes, frames[at] ?? new Uint8Array())),
       [0, 0, 0],

@@ -25,15 +25,7 @@ import { mountsFor } from '../filters/filters.ts';
 import { isPaused, openLink } from '../filters/paused-links.ts';
 import { MemberExchange, type SetMember } from '../members.ts';
 import { CallBodies } from '../protocol/call-bodies.ts';
-import {
-  BULK_KINDS,
-  type Call,
-  type EpochReport,
-  type Follow,
-  type Frame,
-  type Hello,
-  type Ping,
-} from '../protocol/frames.ts';
+import type { Call, EpochReport, Follow, Frame, Hello, Ping } from '../protocol/frames.ts';
 import { SECONDARIES } from '../rows.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { FilteredFeed } from './filtered-feed.ts';
@@ -86,7 +78,6 @@ export class ChangeSender implements Sender<SessionView> {
     this.session = session;
     this.#parts = parts;
     this.#follow = follow;
-    if (hello.interleaves) session.interleave(BULK_KINDS);
     this.#feed = new FilteredFeed(parts.deps, parts.source, session, hello);
     this.#bodies = new CallBodies(parts.deps.env, (frame) => session.send(frame));
     this.#verification = new VerificationRequests(parts.deps.barrier.ledger.integrity);

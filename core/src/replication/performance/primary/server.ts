@@ -24,7 +24,15 @@ import type { FencingState, SharedDataFencer } from '../fencing/fencer.ts';
 import { keepReportedFilters } from '../filters/lost-filters.ts';
 import { ownMember, type SetMember, withoutLinkState } from '../members.ts';
 import { type Issuer, type PerformancePort, performancePort } from '../protocol/cluster-port.ts';
-import type { Announce, Channel, Follow, Hello, Ping, Welcome } from '../protocol/frames.ts';
+import {
+  type Announce,
+  BULK_KINDS,
+  type Channel,
+  type Follow,
+  type Hello,
+  type Ping,
+  type Welcome,
+} from '../protocol/frames.ts';
 import { greetingOf } from '../protocol/greeting.ts';
 import {
   currentEpoch,
@@ -151,7 +159,7 @@ export class PerformanceServer {
     };
     const sender = new ChangeSender(
       parts,
-      new Session(deps.env, channel, 'secondary', signal),
+      new Session(deps.env, channel, BULK_KINDS, 'secondary', signal),
       hello,
       follow,
     );
@@ -160,7 +168,7 @@ export class PerformanceServer {
     await this.#parts.disconnected();
   }
 
-  async #welcome({ wantsRootKey, packageKey, interleaves }: Hello): Promise<Welcome> {
+  async #welcome({ wantsRootKey, packageKey }: Hello): Promise<Welcome> {
     const { barrier, env } = this.#deps;
     const greeting = greetingOf(this.#deps, this.#row, await barrier.read(currentEpoch));
     const strict = (await readSealConfig(barrier.ledger))?.strict === true;
@@ -172,7 +180,7 @@ export class PerformanceServer {
         kind: 'welcome',
         scans: true,
         measures: true,
-        interleaves,
+        interleaves: true,
         ...greeting,
         head,
         addresses: this.#parts.addresses(),

@@ -130,7 +130,7 @@ const HELLO = frame(1, 'hello', {
   proof: bytes,
   /** Whether this secondary has recorded that a primary revoked it. */
   isRevoked: defaulted(flag, false),
-  /** Whether the sender offers the bulk lane. */
+  /** Whether the sender has the bulk lane. Always true, and a primary of 0.5.0 reads it. */
   interleaves: appended(flag, false),
 });
 export type Hello = Of<typeof HELLO>;
@@ -148,7 +148,7 @@ const WELCOME = frame(2, 'welcome', {
   rootKeyIds: ROOT_KEY_IDS,
   /** Whether the sender supports size-request frames, as every release from 0.5.0 on does. */
   measures: appended(flag, false),
-  /** Whether the sender accepts the bulk lane. */
+  /** As in the hello. A secondary of 0.5.0 reads it. */
   interleaves: appended(flag, false),
 });
 export type Welcome = Of<typeof WELCOME>;

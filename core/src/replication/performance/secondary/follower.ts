@@ -20,7 +20,7 @@ import { REMEASURE_MS, SyncTooLarge } from '../../sync/disk-space.ts';
 import { NotConverging } from '../../sync/merkle-sync.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { isReplicatedToDr } from '../primary/dr-durability.ts';
-import type { EpochReport } from '../protocol/frames.ts';
+import { BULK_KINDS, type EpochReport } from '../protocol/frames.ts';
 import { PERFORMANCE_TEXT } from '../texts.ts';
 import { type Connected, connect, type FollowedPosition, type Member, PrimaryStopped } from './connect.ts';
 import type { Contact, PerformanceReceiver } from './receiver.ts';
@@ -90,7 +90,7 @@ export class PerformanceFollower<R extends PerformanceReceiver = PerformanceRece
     const advertised = (addresses: readonly string[]) => this.#remember(connected, addresses);
     const { secondaryId } = this.link;
     const packageKey = () => this.link.packageKey;
-    const session = new Session(deps.env, connected.channel, 'primary', signal);
+    const session = new Session(deps.env, connected.channel, BULK_KINDS, 'primary', signal);
     const receiver = this.#parts.receiver({ deps, connected, session, secondaryId, packageKey, advertised });
     session.spawn(async (searching) => {
       const primary = await findSuccessor(deps, () => this.#member, followed, receiver, searching);

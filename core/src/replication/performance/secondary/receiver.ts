@@ -18,7 +18,7 @@ import type { CopySource } from '../../sync/source.ts';
 import { releasedMounts } from '../departures/released.ts';
 import type { PerformanceDeps } from '../deps.ts';
 import { MemberExchange, ownMember } from '../members.ts';
-import { BULK_KINDS, type Frame, type Ping, type Pong } from '../protocol/frames.ts';
+import type { Frame, Ping, Pong } from '../protocol/frames.ts';
 import { type Connected, PrimaryStopped } from './connect.ts';
 
 /** An established connection to the primary, with what a receiver needs to use it. */
@@ -66,7 +66,6 @@ export abstract class PerformanceReceiver implements Receiver {
     this.signal = session.signal;
     this.entries = session.own(new SyncRequests<Request>((request) => session.send(request)));
     this.#contact = contact;
-    if (connected.welcome.interleaves) session.interleave(BULK_KINDS);
   }
 
   abstract run(): Promise<void>;
