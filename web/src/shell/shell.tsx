@@ -1,6 +1,7 @@
 /** The frame around every page: the cluster's identity, the navigation, the logged-in user, and any awaited change. */
 import { BookOpen, Menu as MenuIcon, SunMoon } from 'lucide-react';
 import {
+  type ComponentProps,
   type ComponentType,
   lazy,
   type ReactNode,
@@ -13,12 +14,14 @@ import {
 import { Link, useLocation } from 'wouter';
 import { aclStore } from '../api/acl-store.ts';
 import { usePeerProbe } from '../cluster/lookout.ts';
+import { secondaryProblem } from '../cluster/performance.ts';
 import { unknownSince } from '../cluster/poll-timing.ts';
 import { HOME } from '../cluster/screen.ts';
 import { summaryShownStore, summaryStore } from '../cluster/summary-store.ts';
 import { useAwaited, useCluster, useUnknownSince } from '../cluster/use-cluster.ts';
 import { stopAwaiting, warningsStore } from '../cluster/watch.ts';
 import { Button } from '../components/button.tsx';
+import type * as dialogs from '../components/dialog.tsx';
 import { ManualLink } from '../components/manual-link.tsx';
 import { Notice, Warnings } from '../components/page.tsx';
 import { titleStore } from '../components/title.ts';
@@ -49,14 +52,16 @@ function lazyPart<P extends object>(
 const SessionMenu = lazyPart(() => import('./session-menu.tsx'), LogOut);
 const NamespaceSwitch = lazyPart(() => import('./namespace-switch.tsx'), NamespaceName);
 const AutoFailoverBanner = lazyPart(() => import('./auto-failover-banner.tsx'));
-const PerformanceBanner = lazyPart(() => import('./performance-banner.tsx'));
 const SummaryWatch = lazyPart(() => import('../cluster/summary-watch.ts'));
 /** Fetched as soon as a page has something to lose. If the server is unreachable, the browser's own prompt is used. */
-const LeaveDialog = lazy<ComponentType>(() =>
-  import('./leave-dialog.tsx').catch((): { readonly default: ComponentType } => ({
-    default: BrowserConfirm,
-  })),
+const ConfirmDialog = lazy<ComponentType<ComponentProps<typeof dialogs.ConfirmDialog>>>(() =>
+  import('../components/dialog.tsx').then(
+    (module) => ({ default: module.ConfirmDialog }),
+    () => ({ default: BrowserConfirm }),
+  ),
 );
+
+const PERFORMANCE_PAGE = '/replication/performance';
 
 export function Shell({ children }: { readonly children: ReactNode }) {
   const cluster = useCluster();
@@ -262,6 +267,44 @@ function NamespaceName() {
 
 function LogOut() {
   return <Button onClick={logOut}>Log out</Button>;
+}
+
+/** On every page of a performance secondary that is cut off, fenced or resynchronizing. */
+function PerformanceBanner() {
+  const { performance, reachable, screen } = useCluster();
+  const [path] = useLocation();
+  const isOperator = useOffered()(REPLICATION);
+  const trouble = reachable && performance?.mode === 'secondary' ? secondaryProblem(performance) : undefined;
+  if (trouble === undefined) return null;
+  return (
+    <Notice tone={trouble.role.tone} title={trouble.title}>
+      <p>
+        {trouble.text}{' '}
+        {screen === 'app' && isOperator && !path.startsWith(PERFORMANCE_PAGE) && (
+          <Link href={PERFORMANCE_PAGE}>Show the status</Link>
+        )}
+      </p>
+      <ManualLink page="performance-replication" />
+    </Notice>
+  );
+}
+
+/** Asks before a page is left on which something would be lost. */
+function LeaveDialog() {
+  const leaving = useStore(leavingStore);
+  return (
+    <ConfirmDialog
+      open={leaving !== undefined}
+      onClose={() => leavingStore.set(undefined)}
+      title={leaving?.title ?? ''}
+      confirm="Leave"
+      cancel="Stay"
+      danger
+      act={async () => leaving?.go()}
+    >
+      <p>{leaving?.text}</p>
+    </ConfirmDialog>
+  );
 }
 
 function BrowserConfirm() {

@@ -18,7 +18,6 @@ import { RoleRunner } from '../skeleton/role-runner.ts';
 import type { DrState } from './context.ts';
 import { deleteCopyNotes } from './copy-state.ts';
 import { finishDemotion } from './demotion.ts';
-import { DisabledRole } from './disabled-role.ts';
 import { fenceIfOriginalRuns } from './fencing/copy.ts';
 import { runHousekeeping } from './housekeeping.ts';
 import { loadLastQuorum } from './keys/last-quorum.ts';
@@ -268,4 +267,24 @@ export class DrRoleMachine implements DrState {
   secondary(): DrSecondaryRole | undefined {
     return this.#runner.role('secondary');
   }
+}
+
+/**
+ * The role of a cluster without DR replication. Its start clears the tracking of unreplicated key material and lets the ledger
+ * accept writes. It runs no tasks.
+ */
+class DisabledRole {
+  readonly kind = 'disabled';
+  readonly #parts: DrParts;
+
+  constructor(parts: DrParts) {
+    this.#parts = parts;
+  }
+
+  async start(): Promise<void> {
+    await this.#parts.keys.begin();
+    this.#parts.deps.barrier.ledger.resume();
+  }
+
+  async stop(): Promise<void> {}
 }

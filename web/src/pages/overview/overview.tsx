@@ -14,6 +14,8 @@ import { lazyPage } from '../../lazy-page.tsx';
 import { CLUSTER_ENTRIES, REPLICATION } from '../../navigation.ts';
 import { useStore } from '../../session/use-store.ts';
 import { useOffered } from '../../shell/use-offered.ts';
+import { TaskCards } from '../tasks/task-cards.tsx';
+import { useTasks } from '../tasks/use-tasks.ts';
 import { Deployment } from './deployment.tsx';
 import type { UserOverviewProps } from './of-user.tsx';
 import { furthestBehindText } from './protection.ts';
@@ -31,7 +33,6 @@ const ReplicationTopologyCard = lazyPage(() =>
 const BackupSummary = lazyPage(() =>
   import('../backups/summary.tsx').then((module) => ({ default: module.BackupSummary })),
 );
-const TaskSection = lazyPage(() => import('./task-section.tsx'));
 const UserOverview = lazyPage<UserOverviewProps>(() => import('./of-user.tsx'));
 const Granted = lazyPage(() => import('./granted.tsx'));
 
@@ -140,5 +141,15 @@ function ClusterCard() {
         ]}
       />
     </Card>
+  );
+}
+
+function TaskSection() {
+  if (useTasks().length === 0) return null;
+  return (
+    <section className="stack" aria-labelledby="common-tasks">
+      <h2 id="common-tasks">Common tasks</h2>
+      <TaskCards />
+    </section>
   );
 }

@@ -2,10 +2,11 @@
 
 import { useParams } from 'wouter';
 import { useCluster } from '../../cluster/use-cluster.ts';
+import { Card } from '../../components/page.tsx';
 import { lazyPage } from '../../lazy-page.tsx';
 import { useUnloadWarning } from '../../leaving/use-guard.ts';
 import { copiedStore, holdsOnlyCopy, secretsStore } from '../../session/secrets.ts';
-import { useStore } from '../../session/use-store.ts';
+import { useSecret, useStore } from '../../session/use-store.ts';
 import { NotFound } from '../not-found.tsx';
 import { Deployment } from '../overview/deployment.tsx';
 import { ReplicationFrame } from '../replication/frame.tsx';
@@ -19,11 +20,16 @@ const Promote = lazyPage(() => import('./promote.tsx'));
 const ManageSecondary = lazyPage(() => import('./manage-secondary.tsx'));
 const Stranded = lazyPage(() => import('./stranded.tsx'));
 const UpdatePrimary = lazyPage(() => import('./update-primary.tsx'));
-const SecondaryRaft = lazyPage(() => import('./raft.tsx'));
 const WarmStandbyDetails = lazyPage<SourceProps>(() => import('../source/status.tsx'));
 
 const LostRekeyCard = lazyPage(() =>
   import('../dr/lost-rekey.tsx').then((module) => ({ default: module.LostRekeyCard })),
+);
+const Authorise = lazyPage(() =>
+  import('../dr/authorise.tsx').then((module) => ({ default: module.Authorise })),
+);
+const RaftNodes = lazyPage<{ readonly drToken?: string }>(() =>
+  import('../raft/nodes.tsx').then((module) => ({ default: module.RaftNodes })),
 );
 
 export default function Secondary() {
@@ -49,5 +55,18 @@ export default function Secondary() {
       {tab === 'stranded' && <Stranded />}
       {tab === 'raft' && <SecondaryRaft />}
     </ReplicationFrame>
+  );
+}
+
+/** The Raft storage page. It needs a DR operation token. */
+function SecondaryRaft() {
+  const token = useSecret('operation-token');
+  return (
+    <>
+      <Card title="DR operation token">
+        <Authorise />
+      </Card>
+      {token && <RaftNodes drToken={token} />}
+    </>
   );
 }

@@ -6,18 +6,17 @@
 import { backupFields } from '@holdfast/server/deploy/backup-block';
 import { LAYOUT } from '@holdfast/server/deploy/layout';
 import { Failure } from '../../../../../failure.ts';
-import { createOnCallToken } from '../access.ts';
+import { createOnCallToken, onCallToken } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
 import { readGenerated } from '../files.ts';
 import { finish } from '../finish.ts';
-import { awaitVoters, initialize } from '../initialize.ts';
+import { awaitVoters, initialize, peersOf } from '../initialize.ts';
 import { runDrill, scheduleBackup } from '../rehearsals.ts';
 import { awaitSecondary, checkReadiness, enableSecondary, useWitness } from '../replication.ts';
 import type { Run } from '../run.ts';
 import type { Rebuild } from '../state.ts';
 import { type Step, Steps } from '../steps.ts';
 import { collectKeyShares } from './credentials.ts';
-import { formerPeersOf, replacePeers } from './peers.ts';
 import { restore, serveAlone, staticKeysOf } from './restore.ts';
 
 /** A plan that is being built. */
@@ -171,4 +170,28 @@ function addFinish({ steps, primary, secondary, rebuild }: Plan): void {
   const title =
     rebuild.kind === 'restore' ? 'Revoke the root token, and delete its copy' : 'Record the new cluster';
   steps.add(title, steps.all(), () => finish(primary, secondary));
+}
+
+/** Returns the Raft peers that the deployment description no longer names and that are down. Warns of those that still run. */
+async function formerPeersOf(cluster: Cluster): Promise<readonly string[]> {
+  const { run, site } = cluster;
+  if (site.kubernetes) return [];
+  const former = Object.entries(await peersOf(cluster, onCallToken(run))).filter(
+    ([id]) => !site.hosts.includes(id),
+  );
+  for (const [id, { healthy }] of former)
+    if (healthy)
+      run.options.call.terminal.warn(
+        `WARNING: ${id} is not described, but still runs in ${site.name}. Stop it, and run the command again to remove it.`,
+      );
+  return former.filter(([, { healthy }]) => !healthy).map(([id]) => id);
+}
+
+/** After hosts were replaced: waits until the site's hosts are voters, and then removes the `former` peers from Raft. */
+async function replacePeers(cluster: Cluster, former: readonly string[]): Promise<void> {
+  const token = onCallToken(cluster.run);
+  await awaitVoters(cluster, token, former);
+  const peers = await peersOf(cluster, token);
+  for (const server_id of former)
+    if (server_id in peers) await cluster.send('sys/storage/raft/remove-peer', { server_id }, token);
 }
