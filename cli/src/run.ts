@@ -197,7 +197,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /\* disabled path$/m,
-    'This listener shows the replication status only to a valid token. Yours is missing, has expired, or is unknown to this cluster.\nSet VAULT_TOKEN to the on-call token, another token of the root namespace, or a DR operation token from "{program} operator dr token".\nA server up to version 0.3.0 refuses every token: turn disable_replication_status_endpoints off there, and send it SIGHUP.',
+    'This listener shows the replication status only to a valid token. Yours is missing, has expired, or is unknown to this cluster.\nSet VAULT_TOKEN to the on-call token, another token of the root namespace, or a DR operation token from "{program} operator dr token".',
   ],
   [
     /\/v1\/sys\/(?:rekey[\w-]*\/(?:init|update|verify)|generate-root\/|\S+\/generate-operation-token\/)\S*\nCode: 403\./,

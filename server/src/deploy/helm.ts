@@ -72,7 +72,7 @@ export function draftHelmFiles(
       standby: { enabled: false },
     });
     draft.notes.push(
-      `Site "${site.name}" keeps its volume sizes and load balancers, so that Helm can upgrade it. To change them, see docs/kubernetes.md#sites-from-earlier-versions.`,
+      `Site "${site.name}" keeps its volume sizes and load balancers, so that Helm can upgrade it. To change them, see docs/upgrading.md#kubernetes-sites.`,
     );
   } else {
     draft.want(servicePath, GENERATED_NOTICE + stringify(activeService(namespace), YAML));

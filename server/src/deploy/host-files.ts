@@ -55,8 +55,8 @@ export function hostFiles(
   const variables = [
     // The system's CA directories still apply. NODE_EXTRA_CA_CERTS would cause a warning at each start.
     `SSL_CERT_FILE=${config}/${NODE_FILES.ca}`,
-    // The audit limit is set by a variable, because an earlier release would refuse the setting in its configuration. A percent
-    // sign is doubled in a unit file.
+    // The default audit limit. The variable overrides the setting, so it is omitted if the description has one. A percent sign
+    // is doubled in a unit file.
     ...(site.config.some((item) => isNamed(item, AUDIT_LIMIT.setting))
       ? []
       : [`${AUDIT_LIMIT.variable}=${AUDIT_PERCENT}%%`]),

@@ -19,7 +19,7 @@ export type AliasName = Pick<Login, 'mountAccessor' | 'name'>;
 
 export type IdentityChange =
   | ({ readonly kind: 'login' } & Login)
-  /** An entity for a local alias. The alias itself stays on the secondary. Version 0.2.0 neither sends nor heeds `id`. */
+  /** An entity for a local alias. The alias itself stays on the secondary. `id` is absent until it is reserved. */
   | { readonly kind: 'entity'; readonly id?: string }
   /** A self-enrollment in login MFA. */
   | { readonly kind: 'enrollment'; readonly entityId: string; readonly secrets: MfaSecrets }

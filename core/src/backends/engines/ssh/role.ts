@@ -138,7 +138,7 @@ function caRole(given: Given): CaRole {
   checkCaRole(given);
   const listsByTemplate =
     given.allowed_users_template || given.allowed_domains_template || given.default_user_template;
-  // Version 0.1.0 allows commas unless it finds `false` here.
+  // The setting matters in a role with these templates, so it is stored and shown there even if it is not given.
   const unlessGiven = listsByTemplate ? { allow_commas_in_identity_templates: false } : {};
   return withGiven(CA_FIELDS, unlessGiven, { fields: given });
 }

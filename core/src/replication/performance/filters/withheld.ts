@@ -20,8 +20,8 @@ import { loadAppliedFilter, loadRole } from '../rows.ts';
 const DEPARTURES_READ_MAX = 1000;
 
 /**
- * Returns this secondary's own filter, or undefined on any other cluster. A primary of version 0.2.0 sends a filter only as
- * shared data.
+ * Returns this secondary's own filter, or undefined on any other cluster. Without a stored filter from the primary, the one in
+ * the shared data applies.
  */
 export async function ownFilter(tx: ReadTx): Promise<PathsFilter | undefined> {
   const role = await loadRole(tx);
