@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { certificatesPem, hasDamagedBlock, pem, pemBlocks } from './pem.ts';
+import { certificatesPem, hasDamagedBlock, pem, pemBlocks, pemText } from './pem.ts';
 
 const der = (tag: string, ...parts: string[]) =>
   tag + (parts.join('').length / 2).toString(16).padStart(2, '0') + parts.join('');
@@ -41,4 +41,28 @@ test('a block without its first or last line is damaged', () => {
   const block = pem('CERTIFICATE', 'AAAA');
   const texts = [block + block, block + block.slice(5), block.slice(0, -9) + block];
   assert.deepEqual(texts.map(hasDamagedBlock), [false, true, true]);
+});
+
+const BLOCK = pem('CERTIFICATE', 'AAAA');
+const utf16 = (text: string) => Buffer.from(text, 'utf16le');
+
+test('a file may be UTF-8, or UTF-16 with a byte-order mark, and have CRLF or Latin-1 comments', () => {
+  const windows = `\uFEFF# Zürich\r\n${BLOCK.replaceAll('\n', '\r\n')}`;
+  const latin1 = Buffer.from(`# Zürich\n${BLOCK}\0`, 'latin1');
+  for (const file of [Buffer.from(windows), utf16(windows), utf16(windows).swap16(), latin1])
+    assert.equal(certificatesPem(file), BLOCK);
+  assert.equal(certificatesPem(Buffer.from(certificate('00', 'ff'), 'hex')), '');
+});
+
+test('a block in another encoding than that of the byte-order mark is refused, not guessed or skipped', () => {
+  for (const file of [
+    utf16(BLOCK),
+    utf16(BLOCK).swap16(),
+    Buffer.concat([Buffer.from(BLOCK), utf16(`\uFEFF${BLOCK}`)]),
+    Buffer.concat([utf16(`\uFEFF${BLOCK}`), Buffer.from(BLOCK)]),
+  ])
+    assert.throws(
+      () => pemText(file, 'ca.pem'),
+      /ca\.pem is neither UTF-8 nor UTF-16 with a byte-order mark/,
+    );
 });

@@ -3,10 +3,10 @@
  * expanded into the blocks that it contains. OpenSSL's own reader silently skips a block after a byte-order mark.
  */
 import { isPkcs7, readPkcs7 } from './pkcs7.ts';
+import { decodeLeniently, NotText } from './text.ts';
 
 declare function atob(base64: string): string;
 declare function btoa(bytes: string): string;
-declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
 
 export type PemBlock = { readonly label: string; readonly base64: string };
 
@@ -14,6 +14,8 @@ const LINE_LENGTH = 64;
 const BLOCK = /-----BEGIN ([A-Z0-9 #]+)-----([^-]*)-----END \1-----/g;
 /** The number of base64 characters that identify a PKCS#7 bundle. */
 const HEAD_LENGTH = 24;
+/** The first line of a block in another encoding than its file's: UTF-16 or UTF-32 read as UTF-8, or UTF-8 read as UTF-16. */
+const MISREAD_BLOCK = /-\0+B\0+E\0+G|\u2d2d\u2d2d/;
 
 /** Formats a PEM block as Go does, with a trailing newline. */
 export function pem(label: string, base64: string): string {
@@ -50,7 +52,7 @@ export function isCertificate({ label }: PemBlock): boolean {
   return /^(?:X509 |TRUSTED )?CERTIFICATE$/.test(label);
 }
 
-/** Returns the certificates of a text or a file as PEM that OpenSSL reads completely. Empty when there is none. */
+/** Returns the certificates of a text or a file as PEM that OpenSSL reads completely. Empty when there is none. A file may throw NotText. */
 export function certificatesPem(source: string | Uint8Array): string {
   return pemBlocks(typeof source === 'string' ? source : pemText(source))
     .filter(isCertificate)
@@ -58,15 +60,22 @@ export function certificatesPem(source: string | Uint8Array): string {
     .join('');
 }
 
-/** The PEM of a file in UTF-8 or UTF-16, or of a binary PKCS#7 bundle. */
-export function pemText(file: Uint8Array): string {
-  return pkcs7Pem(file) ?? new TextDecoder().decode(file).replaceAll('\0', '');
+/**
+ * The PEM of a file in UTF-8, in UTF-16 with a byte-order mark, or of a binary PKCS#7 bundle. Other binary files have no blocks.
+ * Throws NotText if a block is in another encoding, because it would be skipped silently. `name` begins that message.
+ */
+export function pemText(file: Uint8Array, name = 'the file'): string {
+  const text = pkcs7Pem(file) ?? decodeLeniently(file);
+  if (MISREAD_BLOCK.test(text))
+    throw new NotText(`${name} is neither UTF-8 nor UTF-16 with a byte-order mark`);
+  return text;
 }
 
 /** Converts a binary PKCS#7 bundle to PEM. Undefined for any other file. */
 export function pkcs7Pem(file: Uint8Array): string | undefined {
-  const latin = (bytes: Uint8Array) => Array.from(bytes, (byte) => String.fromCharCode(byte)).join('');
-  return isPkcs7(latin(file.subarray(0, HEAD_LENGTH))) ? pem('PKCS7', btoa(latin(file))) : undefined;
+  return isPkcs7(String.fromCharCode(...file.subarray(0, HEAD_LENGTH)))
+    ? pem('PKCS7', file.toBase64())
+    : undefined;
 }
 
 function bundled(base64: string): readonly PemBlock[] | undefined {

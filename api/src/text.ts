@@ -7,12 +7,15 @@ import { getBOMEncoding } from '#byte-order-mark';
 declare const TextDecoder: new (
   label: string,
   options: { readonly fatal: boolean },
-) => { decode(bytes: Uint8Array, options: { readonly stream: boolean }): string };
+) => { decode(bytes: Uint8Array, options?: { readonly stream: boolean }): string };
 
 /** Thrown for bytes that are not valid text. */
 export class NotText extends Error {
   override readonly name = 'NotText';
-  override readonly message = 'not UTF-8 text';
+
+  constructor(message = 'not UTF-8 text') {
+    super(message);
+  }
 }
 
 const BOM = '\uFEFF';
@@ -34,6 +37,14 @@ export function* decodeTextChunks(bytes: Uint8Array, chunkBytes = 64 * 1024): Ge
       throw new NotText();
     }
   }
+}
+
+/**
+ * Decodes a file of which only ASCII parts count, such as PEM blocks. Invalid bytes become replacement characters, so that a
+ * comment around those parts may be in Latin-1.
+ */
+export function decodeLeniently(bytes: Uint8Array): string {
+  return new TextDecoder(getBOMEncoding(bytes) ?? 'utf-8', { fatal: false }).decode(bytes);
 }
 
 /** Strips the byte-order mark from text that was decoded elsewhere. */

@@ -68,6 +68,8 @@ test('a CA file without a PEM certificate is named as the cause', async () => {
       /wrong contains no PEM certificate/,
     );
   }
+  const unmarked = file('unmarked', Buffer.from(pair.cert, 'utf16le'));
+  assert.match(await errorWith({ VAULT_CACERT: unmarked }), /unmarked is neither UTF-8 nor UTF-16 with a/);
   const windows = `\uFEFF${pair.cert.replaceAll('\n', '\r\n')}`;
   assert.equal(await errorWith({ VAULT_CACERT: file('windows.pem', windows) }), '');
 });

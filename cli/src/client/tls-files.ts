@@ -1,6 +1,7 @@
 /** The TLS files named by flags or environment variables. They are read only when a TLS connection is opened. */
 import { readFileSync } from 'node:fs';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
+import { NotText } from '@holdfast/api/text';
 import { type KeyPair, keyPair } from '@holdfast/server/outside/key-pair';
 import { filesBelow } from '@holdfast/server/outside/system-cas';
 import type { Trust } from '@holdfast/server/outside/trust';
@@ -69,13 +70,14 @@ function clientPair({ clientCert, clientKey }: TlsNames): KeyPair {
 }
 
 function read(path: string): string {
-  return attempt(path, () => pemText(readFileSync(path)));
+  return attempt(path, () => pemText(readFileSync(path), path));
 }
 
 function attempt<T>(path: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
+    if (error instanceof NotText) throw new Failure(2, `failed to setup TLS config: ${error.message}`);
     throw new Failure(2, `failed to setup TLS config: open ${path}: ${fileCause(error)}`);
   }
 }

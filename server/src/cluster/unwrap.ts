@@ -8,6 +8,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { STATUS_CODES } from 'node:http';
 import { join } from 'node:path';
 import { certificatesPem, pemText } from '@holdfast/api/pem';
+import { NotText } from '@holdfast/api/text';
 import { objectOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { tryParseJson } from '@holdfast/core/base/json';
@@ -104,9 +105,10 @@ async function caCertificates(call: ApiAccess): Promise<readonly string[] | unde
 async function readPem(file: string, field: string): Promise<string> {
   try {
     const facts = await stat(file);
-    if (facts.isFile() && facts.size <= CA_FILE_BYTES_MAX) return pemText(await readFile(file));
-  } catch {
-    // Falls through: the reason is for the server's operator, and is not revealed to the caller.
+    if (facts.isFile() && facts.size <= CA_FILE_BYTES_MAX) return pemText(await readFile(file), field);
+  } catch (error) {
+    if (error instanceof NotText) throw badRequest(`error loading CA certificates: ${error.message}`);
+    // Falls through: any other reason is for the server's operator, and is not revealed to the caller.
   }
   throw badRequest(`error loading CA certificates: ${field} cannot be read`);
 }

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { pemText } from '@holdfast/api/pem';
 import { didYouMean } from '@holdfast/api/suggest';
-import { parseBool } from '@holdfast/api/values';
+import { parseBool, undefinedOnError } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
 import { type Block, blocks, toPlainJson } from '@holdfast/core/base/hcl/blocks';
@@ -88,12 +88,13 @@ export class BlockReader {
     const { place } = written;
     const found = this.#references && resolveReference(written.value, this.#references.environment);
     if (found === undefined) return written;
-    const value = found.kind === 'value' ? pemText(found.bytes).trim() : '';
-    if (found.kind === 'value' && value !== '') {
+    const value = found.kind === 'value' ? secretText(found.bytes) : undefined;
+    if (found.kind === 'value' && value) {
       if (found.file !== undefined) this.#references?.files.add(found.file);
       return { value, place, file: found.file };
     }
-    const problem = `"${name}"${this.#where} ${found.kind === 'value' ? 'refers to a value that is empty' : found.problem}`;
+    const flaw = value === '' ? 'empty' : 'neither UTF-8 nor UTF-16 with a byte-order mark';
+    const problem = `"${name}"${this.#where} ${found.kind === 'value' ? `refers to a value that is ${flaw}` : found.problem}`;
     if (kind === 'url') {
       this.findings.problem(place, problem);
       return written;
@@ -352,4 +353,10 @@ function describe(item: HclItem): string {
   const text = scalarText(item.value);
   if (text === undefined) return item.value.kind === 'list' ? 'a list' : 'an object';
   return item.value.kind === 'string' ? JSON.stringify(text) : text;
+}
+
+/** Decodes a secret. Undefined if it is not text, and so would be used with other characters. A PEM key may have any comments. */
+function secretText(bytes: Buffer): string | undefined {
+  const text = undefinedOnError(() => pemText(bytes).trim());
+  return text?.includes('-----BEGIN ') || !/[\0\uFFFD]/.test(text ?? '') ? text : undefined;
 }

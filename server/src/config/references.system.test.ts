@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { readCredentials } from '../hooks/webhook.ts';
 import { serverHome } from '../testing/server-process.ts';
@@ -43,6 +44,18 @@ test('every secret setting reads a reference as its value', () => {
       assert.doesNotMatch(JSON.stringify(config.sanitized), /hunter2/);
     }
   }
+});
+
+test('a referenced file may be UTF-16 with a byte-order mark, and other encodings are not guessed', () => {
+  using home = serverHome();
+  const file = home.write('secret', '');
+  const consulWith = (bytes: Buffer) => {
+    writeFileSync(file, bytes);
+    return read(`service_registration "consul" { token = "file://${file}" }`);
+  };
+  assert.deepEqual(consulWith(Buffer.from('\uFEFFZürich\r\n', 'utf16le')), consulWith(Buffer.from('Zürich')));
+  for (const bytes of [Buffer.from('Zurich', 'utf16le'), Buffer.from('Zürich', 'latin1')])
+    assert.match(String(consulWith(bytes).unobeyed), /neither UTF-8 nor UTF-16 with a byte-order mark/);
 });
 
 test('a dangling reference in auto_join stops only a new node', () => {

@@ -5,6 +5,7 @@
  */
 import { generateKeyPairSync, type KeyObject, type X509Certificate } from 'node:crypto';
 import { pem, pemBlocks, pemText } from '@holdfast/api/pem';
+import { messageOf } from '@holdfast/api/values';
 import { createAuthority, createLeaf, createRequest, isRequestFor } from '../libraries/certificates.ts';
 import { keyPem, privateKeyIn } from '../outside/key-pair.ts';
 import { certificatesIn, chainFor, whyUnusable } from './certificate-check.ts';
@@ -53,7 +54,7 @@ export async function deploymentCaOf(
 ): Promise<DeploymentCa> {
   if (description.tls.ca === 'external') return { kind: 'external', bundle: externalBundle(draft) };
   const restore = `restore it from your copy of ${LAYOUT.secrets}/`;
-  let content = draft.read(LAYOUT.caKey);
+  let content = readPemFile(draft, LAYOUT.caKey);
   if (content === undefined) {
     if (!draft.isNew || draft.has(LAYOUT.ca))
       throw draft.refusal(
@@ -98,7 +99,8 @@ export async function certify(
   const { description, draft } = issuing;
   const keyPath = `${LAYOUT.nodeSecrets(host)}/${NODE_FILES.key}`;
   const content =
-    draft.read(keyPath) ?? Buffer.from(keyPem(generateKeyPairSync('ec', { namedCurve: CURVE }).privateKey));
+    readPemFile(draft, keyPath) ??
+    Buffer.from(keyPem(generateKeyPairSync('ec', { namedCurve: CURVE }).privateKey));
   const key = privateKeyIn(pemText(content));
   if (key === undefined || (authority.kind === 'generated' && !isOurCurve(key)))
     throw draft.refusal(
@@ -127,7 +129,7 @@ async function issue(
   holder: Holder,
 ): Promise<void> {
   const { key, names, path } = holder;
-  const [current] = chainFor(key, draft.read(path));
+  const [current] = chainFor(key, readPemFile(draft, path));
   const notAfter = Math.min(now + description.tls.ttlMs, ca.certificate.validToDate.getTime());
   const isKept =
     current !== undefined &&
@@ -150,8 +152,8 @@ async function acceptSigned(
   holder: Holder,
 ): Promise<void> {
   const { host, key, names, path } = holder;
-  const installed = draft.read(path);
-  const signed = draft.read(LAYOUT.signed(host));
+  const installed = readPemFile(draft, path);
+  const signed = readPemFile(draft, LAYOUT.signed(host));
   const chain = chainFor(key, signed ?? installed);
   const [leaf] = chain;
   const why = await whyUnusable(chain, key, names, bundle);
@@ -191,7 +193,7 @@ async function request(draft: Draft, holder: Holder): Promise<void> {
 }
 
 function externalBundle(draft: Draft): string {
-  const content = draft.read(LAYOUT.ca);
+  const content = readPemFile(draft, LAYOUT.ca);
   if (content === undefined) {
     if (draft.has(LAYOUT.haproxyCa))
       throw draft.refusal(LAYOUT.ca, `is missing: restore it from ${LAYOUT.haproxyCa}`);
@@ -202,6 +204,17 @@ function externalBundle(draft: Draft): string {
     throw draft.refusal(LAYOUT.ca, 'must hold the certificates of your CA as PEM, and no private key');
   draft.want(LAYOUT.ca, content, 'adopted');
   return bundle;
+}
+
+/** Reads a file with keys or certificates, if it exists. Refuses one whose encoding hides them. */
+function readPemFile(draft: Draft, path: string): Buffer | undefined {
+  const content = draft.read(path);
+  try {
+    if (content !== undefined) pemText(content);
+  } catch (error) {
+    throw draft.refusal(path, `cannot be read: ${messageOf(error)}`);
+  }
+  return content;
 }
 
 function subjectOf({ host, names, key }: Holder) {

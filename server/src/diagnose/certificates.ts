@@ -82,7 +82,7 @@ function checkBundle(check: Check, file: string): void {
 }
 
 function certificatesIn(file: string): readonly X509Certificate[] {
-  const blocks = pemBlocks(pemText(readFileSync(file))).filter(isCertificate);
+  const blocks = pemBlocks(pemText(readFileSync(file), file)).filter(isCertificate);
   if (blocks.length === 0) throw new Fault(`${file} contains no PEM certificate`);
   return blocks.map(({ label, base64 }) => new X509Certificate(pem(label, base64)));
 }

@@ -58,7 +58,7 @@ export function readCredentials({ secret, tls }: HttpHookConfig): {
   readonly key: Buffer;
   readonly tls: Trust;
 } {
-  const read = (file: string) => pemText(readFileSync(file));
+  const read = (file: string) => pemText(readFileSync(file), file);
   const [ca, cert, key] = [tls.caFile, tls.certFile, tls.keyFile].map((file) => file && read(file));
   if (ca !== undefined && !pemBlocks(ca).some(isCertificate))
     throw new Error('"tls_ca_file" has no certificate');
@@ -71,7 +71,7 @@ export function readCredentials({ secret, tls }: HttpHookConfig): {
 /** The specification's form is base64 after a prefix. Any other text is the key itself. */
 function signingKey(secret: string): Buffer {
   if (secret === '') throw new Error('the secret is empty');
-  if (secret.includes('\uFFFD'))
+  if (secret.includes('\uFFFD') || secret.includes('\0'))
     throw new Error(`the secret is not text: write a binary key as "${KEY_PREFIX}" and base64`);
   if (!secret.startsWith(KEY_PREFIX)) return Buffer.from(secret);
   const encoded = secret.slice(KEY_PREFIX.length).replace(/\s/g, '');

@@ -109,7 +109,7 @@ export function tlsFileErrors(config: TlsConfig): readonly TlsFileError[] {
   };
   const { certFile, keyFile, clientCaFile } = config;
   const leaf = attempt('tls_cert_file', () => parseCertificate(certFile, read(certFile)));
-  const key = attempt('tls_key_file', () => parseKey(keyFile, pemText(read(keyFile))));
+  const key = attempt('tls_key_file', () => parseKey(keyFile, pemText(read(keyFile), keyFile)));
   if (leaf !== undefined && key !== undefined && !leaf.checkPrivateKey(key)) {
     const problem = `private key ${keyFile} does not belong to certificate ${certFile}`;
     errors.push(new TlsFileError(config, 'tls_key_file', problem));
@@ -166,7 +166,7 @@ function read(file: string): Buffer {
 
 /** The first certificate of the file. Node's TLS would silently stop at a damaged one after it. */
 function parseCertificate(file: string, bytes: Buffer): X509Certificate {
-  const blocks = pemBlocks(pemText(bytes)).filter(isCertificate);
+  const blocks = pemBlocks(pemText(bytes, file)).filter(isCertificate);
   const [first, ...others] = blocks.map(({ label, base64 }) => parsed(pem(label, base64)));
   if (first === undefined) {
     throw new Error(

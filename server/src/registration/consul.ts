@@ -96,5 +96,5 @@ async function tlsOf({
 }
 
 async function fileText(path: string): Promise<string> {
-  return path === '' ? '' : pemText(await readFile(path));
+  return path === '' ? '' : pemText(await readFile(path), path);
 }

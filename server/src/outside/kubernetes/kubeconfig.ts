@@ -67,6 +67,6 @@ async function tlsOf(cluster: unknown, user: unknown, folder: string): Promise<T
 async function pemOf(owner: unknown, name: string, folder: string): Promise<string> {
   const inline = textAt(owner, `${name}-data`);
   const file = textAt(owner, name);
-  if (inline !== '' || file === '') return pemText(Buffer.from(inline, 'base64'));
-  return pemText(await readFile(resolve(folder, file)));
+  if (inline !== '' || file === '') return pemText(Buffer.from(inline, 'base64'), `${name}-data`);
+  return pemText(await readFile(resolve(folder, file)), file);
 }

@@ -95,7 +95,11 @@ function readPem(values: SealValues<Name>, name: Name): string | undefined {
   const text = values.text(name);
   if (text === undefined || text.includes('-----BEGIN')) return text;
   const file = values.file(name, text);
-  return file && pemText(file);
+  try {
+    return file && pemText(file, text);
+  } catch (error) {
+    return values.problem(name, `cannot be read: ${messageOf(error)}`);
+  }
 }
 
 function readCas(values: SealValues<Name>): string | undefined {

@@ -45,7 +45,9 @@ export function withAdvertised(
 export async function loadTls({ caFile, certFile, keyFile }: EtcdAccess['tls']): Promise<TlsOptions> {
   try {
     const [ca, cert, key] = await Promise.all(
-      [caFile, certFile, keyFile].map((file) => (file === '' ? undefined : readFile(file).then(pemText))),
+      [caFile, certFile, keyFile].map(async (file) =>
+        file === '' ? undefined : pemText(await readFile(file), file),
+      ),
     );
     return await tlsOptions({ ca, cert, key });
   } catch (error) {

@@ -538,6 +538,14 @@ test('a role takes its CAs from PKCS#7, and refuses a bundle with a damaged bloc
       /is damaged/,
     );
   }
+  const unmarked = Buffer.from(root.pem, 'utf16le');
+  for (const [path, body] of [
+    ['certs/web', { certificate: unmarked.toString('base64') }],
+    ['crls/web', { crl: unmarked.toString() }],
+  ] as const) {
+    const { status, errors } = await write(path, body);
+    assert.match(`${status} ${errors}`, /^400 .* is neither UTF-8 nor UTF-16 with a byte-order mark/);
+  }
 });
 
 test('every CRL of a file counts, and a damaged one refuses the file', async () => {

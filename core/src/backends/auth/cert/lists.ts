@@ -5,6 +5,7 @@
  */
 
 import { hasDamagedBlock, isCertificate, pemBlocks, pemText, pkcs7Pem, rawBlocks } from '@holdfast/api/pem';
+import { NotText } from '@holdfast/api/text';
 import { BinaryWriter } from '../../../base/binary.ts';
 import { type Bytes, concat, fromBase64 } from '../../../base/bytes.ts';
 import { elementsIn, SEQUENCE } from '../../../base/der.ts';
@@ -72,7 +73,7 @@ export async function groupedSerials(decimals: readonly string[], pace: Pace): P
     if (!/^-?\d{1,128}$/.test(digits)) throw badRequest('a serial number has 1 to 128 decimal digits');
     const serial = BigInt(digits);
     const group = groupOf(serial);
-    groups.set(group, (groups.get(group) ?? new BinaryWriter()).raw(writeInteger(serial)));
+    groups.getOrInsertComputed(group, () => new BinaryWriter()).raw(writeInteger(serial));
     await pace();
   }
   return new Map([...groups].map(([group, writer]) => [group, writer.finish()]));
@@ -259,7 +260,11 @@ export async function fetchedList(external: FetchContext, url: string): Promise<
   const { status, body } = await fetchWithRetries(external, request, LIST_MS_MAX);
   if (status !== 200)
     throw statusFault(status, `unexpected response code ${status} fetching CRL from ${redactedUrl(url)}`);
-  const list = await parseCrls(body, paceOf(external.env));
+  const list = await parseCrls(body, paceOf(external.env)).catch((error: unknown) => {
+    throw error instanceof NotText
+      ? new Fault(`cannot read the CRL at ${redactedUrl(url)}: ${error.message}`)
+      : error;
+  });
   if (list === undefined) throw new Fault(`the CRL at ${redactedUrl(url)} is missing or damaged`);
   return list;
 }

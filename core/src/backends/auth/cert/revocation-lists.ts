@@ -1,6 +1,7 @@
 /** auth/<mount>/crls and auth/<mount>/crls/{name}. */
 
 import { certRevocationList, certRevocationLists } from '@holdfast/api/endpoints/cert';
+import { NotText } from '@holdfast/api/text';
 import { utf8 } from '../../../base/bytes.ts';
 import { statusForFailedCheck } from '../../../base/outage.ts';
 import { paceOf } from '../../../base/pace.ts';
@@ -69,7 +70,9 @@ async function loadAndStore(given: CrlSource, external: ExternalContext): Promis
     await putList(external.write, given.name, await fetchOrRefuse(external, given.url), given.url);
     return;
   }
-  const list = await parseCrls(utf8(given.text.trim()), paceOf(external.env));
+  const list = await parseCrls(utf8(given.text.trim()), paceOf(external.env)).catch((error: unknown) => {
+    throw error instanceof NotText ? badRequest(`failed to parse CRL: ${error.message}`) : error;
+  });
   if (list === undefined)
     throw badRequest('failed to parse CRL: the text is not a PEM CRL, or one of its blocks is damaged');
   await putList(external.write, given.name, list, undefined);

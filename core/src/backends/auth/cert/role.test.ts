@@ -10,3 +10,8 @@ test('PEM that is also valid base64url is read as PEM', () => {
   assert.equal(unwrapped(text), text);
   assert.equal(unwrapped(toBase64(utf8(text))), text);
 });
+
+test('a stored role with UTF-16 that lacks a byte-order mark keeps its certificates', () => {
+  const text = pem('CERTIFICATE', 'AAAA');
+  assert.equal(unwrapped(toBase64(Buffer.from(text, 'utf16le'))), text);
+});

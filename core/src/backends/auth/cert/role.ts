@@ -2,11 +2,13 @@
 
 import { certCertificate, certCertificates } from '@holdfast/api/endpoints/cert';
 import { hasDamagedBlock, isCertificate, type PemBlock, pemBlocks, pemText } from '@holdfast/api/pem';
-import { EMPTY, fromBase64 } from '../../../base/bytes.ts';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
+import { type Bytes, EMPTY, fromBase64 } from '../../../base/bytes.ts';
 import { badRequest } from '../../../base/refusal.ts';
 import { seconds } from '../../../base/time.ts';
 import { type Certificate, readCertificate } from '../../../base/x509/certificate.ts';
 import { allowsClients } from '../../../base/x509/chain.ts';
+import { latin } from '../../../base/x509/values.ts';
 import { type Context, deleting, type Route, route } from '../../../model/logical/context.ts';
 import { checkDuration } from '../../../model/logical/duration.ts';
 import { type Entry, rowsOf, shownFields, withGiven } from '../../../model/logical/field-table.ts';
@@ -84,12 +86,20 @@ function putRole(view: Tx, name: string, role: Role): void {
   putJson(view, ROLES + name, role);
 }
 
-/** Decodes PEM text that is itself in base64, as one place in Vault's documentation requires. */
-export function unwrapped(given: string): string {
+/**
+ * Decodes PEM text that is itself in base64, as one place in Vault's documentation requires. `decode` reads those bytes, by
+ * default as those of a stored role.
+ */
+export function unwrapped(given: string, decode = storedPem): string {
   // PEM without padding is valid base64url.
   if (given.includes('-----BEGIN ')) return given;
   const bytes = fromBase64(given.replaceAll(/\s/g, ''));
-  return bytes === undefined ? given : pemText(bytes);
+  return bytes === undefined ? given : decode(bytes);
+}
+
+/** A role that 0.5.0 stored may have UTF-16 without a byte-order mark, and keeps its certificates. */
+function storedPem(bytes: Bytes): string {
+  return undefinedOnError(() => pemText(bytes)) ?? latin(bytes).replaceAll('\0', '');
 }
 
 /** The certificates in PEM text. A role of an older version may hold damaged ones, which are left out. */
@@ -97,11 +107,18 @@ export function certificatesIn(given: string): readonly Certificate[] {
   return pemBlocks(unwrapped(given)).flatMap((block) => certificateOf(block) ?? []);
 }
 
-/** Whether `certificatesIn` would leave a certificate out. */
-function hasDamagedCertificate(given: string): boolean {
-  const text = unwrapped(given);
+/** Throws Refusal 400 if `certificatesIn` would leave a certificate out, or would have to guess its encoding. */
+function checkPem(field: string, given = ''): void {
+  const text = unwrapped(given, (bytes) => {
+    try {
+      return pemText(bytes, `"${field}"`);
+    } catch (error) {
+      throw badRequest(`failed to parse certificate: ${messageOf(error)}`);
+    }
+  });
   const isMeant = (block: PemBlock) => isCertificate(block) || /PKCS|CMS/.test(block.label);
-  return hasDamagedBlock(text) || pemBlocks(text).some((block) => isMeant(block) && !certificateOf(block));
+  if (hasDamagedBlock(text) || pemBlocks(text).some((block) => isMeant(block) && !certificateOf(block)))
+    throw badRequest(`failed to parse certificate: a PEM block of "${field}" is damaged`);
 }
 
 function certificateOf(block: PemBlock): Certificate | undefined {
@@ -138,11 +155,7 @@ function roleOf(name: string, before: Role | undefined, given: Given): Role {
     oldNames,
   };
   check(role);
-  for (const field of ['certificate', 'ocsp_ca_certificates'] as const) {
-    if (hasDamagedCertificate(given[field] ?? '')) {
-      throw badRequest(`failed to parse certificate: a PEM block of "${field}" is damaged`);
-    }
-  }
+  for (const field of ['certificate', 'ocsp_ca_certificates'] as const) checkPem(field, given[field]);
   return role;
 }
 
