@@ -1,6 +1,8 @@
 /** The client's side of an IAM login: sts:GetCallerIdentity with Signature Version 4. The command line and the Web UI share it. */
 import { partitionOfRegion } from './aws-partitions.ts';
 
+declare function btoa(ascii: string): string;
+
 export type AwsLogin = {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
@@ -17,7 +19,6 @@ export type AwsLogin = {
 export type Digests = {
   sha256(text: string): Promise<Uint8Array>;
   hmac(key: Uint8Array | string, text: string): Promise<Uint8Array>;
-  base64(ascii: string): string;
 };
 
 export const DEFAULT_STS_REGION = 'us-east-1';
@@ -49,21 +50,18 @@ export async function signedLogin(
   };
   const names = Object.keys(headers).join(';');
   const lines = Object.entries(headers).map(([name, value]) => `${name}:${value.trim().replace(/ +/g, ' ')}`);
-  const request = ['POST', '/', '', ...lines, '', names, hex(await digests.sha256(BODY))].join('\n');
+  const hashOf = async (text: string) => (await digests.sha256(text)).toHex();
+  const request = ['POST', '/', '', ...lines, '', names, await hashOf(BODY)].join('\n');
   const scope = [stamp.slice(0, 8), region, 'sts', 'aws4_request'];
   let key: Uint8Array | string = `AWS4${login.secretAccessKey}`;
   for (const part of scope) key = await digests.hmac(key, part);
-  const signed = ['AWS4-HMAC-SHA256', stamp, scope.join('/'), hex(await digests.sha256(request))].join('\n');
-  const signature = hex(await digests.hmac(key, signed));
+  const signed = ['AWS4-HMAC-SHA256', stamp, scope.join('/'), await hashOf(request)].join('\n');
+  const signature = (await digests.hmac(key, signed)).toHex();
   const authorization = `AWS4-HMAC-SHA256 Credential=${accessKeyId}/${scope.join('/')}, SignedHeaders=${names}, Signature=${signature}`;
   return {
     iam_http_request_method: 'POST',
-    iam_request_url: digests.base64(`https://${host}/`),
-    iam_request_body: digests.base64(BODY),
-    iam_request_headers: digests.base64(JSON.stringify({ ...headers, authorization })),
+    iam_request_url: btoa(`https://${host}/`),
+    iam_request_body: btoa(BODY),
+    iam_request_headers: btoa(JSON.stringify({ ...headers, authorization })),
   };
-}
-
-function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

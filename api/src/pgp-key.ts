@@ -1,8 +1,5 @@
 /** Reads OpenPGP public keys in the forms that users have: armoured text, a binary file, or base64. Pure. */
-import { decodeText, NotText } from './text.ts';
-
-declare function atob(base64: string): string;
-declare function btoa(bytes: string): string;
+import { decodeLeniently } from './text.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]+={0,2}$/;
 const BEGIN = '-----BEGIN PGP PUBLIC KEY BLOCK-----';
@@ -23,7 +20,7 @@ export function pgpKeyFromText(text: string): string {
   if (
     BASE64.test(base64) &&
     /^[^=]{4}/.test(base64) &&
-    isPublicKeyPacket(atob(base64.slice(0, 4)).charCodeAt(0))
+    isPublicKeyPacket(Uint8Array.fromBase64(base64.slice(0, 4))[0])
   )
     return base64;
   if (text.includes('PRIVATE KEY'))
@@ -33,21 +30,13 @@ export function pgpKeyFromText(text: string): string {
   throw new Error('This is not an OpenPGP public key.');
 }
 
-/** Like `pgpKeyFromText`, for a file, which may be binary, or text in any encoding that `decodeText` supports. */
+/** Like `pgpKeyFromText`, for a file, which may be binary, or text in any encoding that `decodeLeniently` supports. */
 export function pgpKeyFromBytes(bytes: Uint8Array): string {
-  if (isPublicKeyPacket(bytes[0] ?? 0))
-    return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
-  try {
-    return pgpKeyFromText(decodeText(bytes));
-  } catch (error) {
-    if (!(error instanceof NotText)) throw error;
-    // The comment of an armoured key may be in any encoding.
-    return pgpKeyFromText(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
-  }
+  return isPublicKeyPacket(bytes[0]) ? bytes.toBase64() : pgpKeyFromText(decodeLeniently(bytes));
 }
 
 /** Checks the first byte for tag 6, in the old or the new format (RFC 9580 section 4.2). */
-function isPublicKeyPacket(first: number): boolean {
+function isPublicKeyPacket(first = 0): boolean {
   const tag = first >= 0xc0 ? first & 0x3f : (first >> 2) & 0x0f;
   return first >= 0x80 && tag === 6;
 }

@@ -17,7 +17,7 @@ export function newOtp(length: number, random: (bytes: Uint8Array<ArrayBuffer>) 
   if (length === 0) {
     const bytes = new Uint8Array(16);
     random(bytes);
-    return btoa(String.fromCharCode(...bytes));
+    return bytes.toBase64();
   }
   let otp = '';
   while (otp.length < length) {
@@ -40,10 +40,7 @@ export function decodeToken(encoded: string, otp: string): string {
     throw new Error('The encoded token and the one-time password do not match: their lengths differ.');
   }
   const clear = hidden.map((byte, at) => byte ^ (mask[at] ?? 0));
-  if (legacy) {
-    const hex = Array.from(clear, (byte) => byte.toString(16).padStart(2, '0')).join('');
-    return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
-  }
+  if (legacy) return clear.toHex().replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
   const token = String.fromCharCode(...clear);
   if (!/^[\x21-\x7e]+$/.test(token)) {
     throw new Error('The encoded token and the one-time password do not match.');
@@ -54,5 +51,5 @@ export function decodeToken(encoded: string, otp: string): string {
 function bytesOf(base64: string): Uint8Array {
   if (base64 === '' || !/^[A-Za-z0-9+/]+={0,2}$/.test(base64))
     throw new Error('The encoded token is not base64.');
-  return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+  return Uint8Array.fromBase64(base64);
 }

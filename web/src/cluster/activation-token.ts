@@ -40,6 +40,6 @@ export function whyNoAddress(token: string, address: string): string | undefined
 }
 
 function fromBase64Url(text: string): string {
-  const binary = atob(text.replace(/-/g, '+').replace(/_/g, '/'));
-  return new TextDecoder().decode(Uint8Array.from(binary, (char) => char.charCodeAt(0)));
+  const base64 = text.replaceAll('-', '+').replaceAll('_', '/');
+  return new TextDecoder().decode(Uint8Array.fromBase64(base64));
 }

@@ -25,8 +25,7 @@ export function TotpSecret({ data }: { readonly data: Json }) {
 /** Draws a base64 PNG on a canvas, because the content security policy allows images only from the server's own files. */
 async function paint(canvas: HTMLCanvasElement | null, png: string): Promise<void> {
   if (canvas === null) return;
-  const bytes = Uint8Array.from(atob(png), (char) => char.charCodeAt(0));
-  const picture = await createImageBitmap(new Blob([bytes]));
+  const picture = await createImageBitmap(new Blob([Uint8Array.fromBase64(png)]));
   Object.assign(canvas, { width: picture.width, height: picture.height });
   canvas.getContext('2d')?.drawImage(picture, 0, 0);
 }

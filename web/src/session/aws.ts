@@ -20,7 +20,6 @@ const DIGESTS: Digests = {
     );
     return new Uint8Array(await crypto.subtle.sign('HMAC', key, bytesOf(text)));
   },
-  base64: (ascii) => btoa(ascii),
 };
 
 /** Signs an AWS login, turning the fields of the login form into those of the API. */

@@ -35,9 +35,7 @@ export type PendingOidcLogin = { readonly url: string; readonly state: string; r
 
 /** Requests the issuer's authorization URL. `mount` includes `auth/` and its trailing slash. */
 export async function beginOidc(mount: string, role: string, signal: AbortSignal): Promise<PendingOidcLogin> {
-  const nonce = [...crypto.getRandomValues(new Uint8Array(16))]
-    .map((byte) => byte.toString(16).padStart(2, '0'))
-    .join('');
+  const nonce = crypto.getRandomValues(new Uint8Array(16)).toHex();
   // The server moves the namespace into the state, unless namespace_in_state is false.
   const redirectUri = addressOf(
     oidcRedirectUri(mount.replace(/^auth\//, '')),

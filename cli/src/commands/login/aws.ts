@@ -10,7 +10,6 @@ import { logIn, valueOrPrompt } from './send-login.ts';
 export const NODE_DIGESTS: Digests = {
   sha256: async (text) => createHash('sha256').update(text).digest(),
   hmac: async (key, text) => createHmac('sha256', key).update(text).digest(),
-  base64: btoa,
 };
 
 export const awsMethod: LoginMethod = {

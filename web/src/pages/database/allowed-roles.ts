@@ -6,7 +6,7 @@ export function allowedRolesOf(connection: Json): readonly string[] {
 }
 
 export function allows(allowed: readonly string[], role: string): boolean {
-  const source = (pattern: string) => pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*');
+  const source = (pattern: string) => pattern.split(/\*+/).map(RegExp.escape).join('.*');
   return allowed.some((pattern) => new RegExp(`^${source(pattern)}$`).test(role));
 }
 

@@ -51,5 +51,5 @@ function parseTree(tree: Json): CheckedTree {
 
 function hexOf(base64: unknown): string {
   if (typeof base64 !== 'string' || !/^[A-Za-z0-9+/]+={0,2}$/.test(base64)) return '';
-  return Array.from(atob(base64), (char) => char.charCodeAt(0).toString(16).padStart(2, '0')).join('');
+  return Uint8Array.fromBase64(base64).toHex();
 }

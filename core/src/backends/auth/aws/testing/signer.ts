@@ -16,7 +16,6 @@ import {
 export const DIGESTS: Digests = {
   sha256: async (text) => createHash('sha256').update(text).digest(),
   hmac: async (key, text) => createHmac('sha256', key).update(text).digest(),
-  base64: btoa,
 };
 
 const id = (hex: string) => element(0x06, Buffer.from(hex, 'hex'));
