@@ -108,7 +108,7 @@ function argumentsFor({ module, passedBefore = [], isVerbose }: TestProcess): re
   return [
     `--import=${import.meta.resolve('./before-tests.ts')}`,
     ...reporters.flatMap((name) => [`--test-reporter=${name}`, '--test-reporter-destination=stdout']),
-    ...passedBefore.map((name) => `--test-skip-pattern=^${name.replace(/[$()*+./?[\\\]^{|}]/g, '\\$&')}$`),
+    ...passedBefore.map((name) => `--test-skip-pattern=^${RegExp.escape(name)}$`),
     module,
   ];
 }

@@ -59,9 +59,8 @@ export function blocksOf(page: string, file = 'docs/guide.md'): readonly Block[]
 /** Whether `actual` is what the page shows. `…` stands for any part of a line, or alone on a line for any number of lines. */
 export function looksLike(shown: string, actual: string): boolean {
   const lines = (text: string) => text.split('\n').map((line) => line.trimEnd());
-  const literal = (part: string) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
   const pattern = lines(shown)
-    .map((line) => (line === '…' ? '(?:.*\\n)*' : `${line.split('…').map(literal).join('.*')}\\n`))
+    .map((line) => (line === '…' ? '(?:.*\\n)*' : `${line.split('…').map(RegExp.escape).join('.*')}\\n`))
     .join('');
   return new RegExp(`^${pattern}$`).test(`${lines(actual).join('\n').trim()}\n`);
 }

@@ -8,7 +8,7 @@ import { W1, W2, W3, W4, W5 } from './warnings.ts';
 
 /** The block that the CLI prints to stderr: lines of at most 78 columns, two spaces of indent. */
 function warningBlock(text: string): RegExp {
-  const words = text.split(' ').map((word) => word.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+  const words = text.split(' ').map(RegExp.escape);
   return new RegExp(
     `^WARNING! The following warnings were returned from Vault:\\n\\n  \\* ${words.join('\\s+')}\\n`,
   );

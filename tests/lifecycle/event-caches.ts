@@ -35,8 +35,10 @@ export function eventCachesOf(deployment: Deployment): () => Promise<void> {
         if (status === 200) current.set(path, json.data.data.value);
       }
       for (const at of cluster.servers.keys()) {
-        const cache = caches.get(role + at) ?? new EventCache(() => deployment[role] ?? cluster, at);
-        caches.set(role + at, cache);
+        const cache = caches.getOrInsertComputed(
+          role + at,
+          () => new EventCache(() => deployment[role] ?? cluster, at),
+        );
         await eventually(
           () => cache.difference(current),
           (difference) => difference === undefined,

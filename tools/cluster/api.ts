@@ -60,9 +60,7 @@ export function keptAlive(caFile: string): Agent {
 const agents = new Map<string, Agent>();
 
 function agentFor(caFile: string): Agent {
-  const agent = agents.get(caFile) ?? new Agent({ ca: readFileSync(caFile), keepAlive: false });
-  agents.set(caFile, agent);
-  return agent;
+  return agents.getOrInsertComputed(caFile, () => new Agent({ ca: readFileSync(caFile), keepAlive: false }));
 }
 
 /** Sends `body` as JSON, or unchanged if it is a string or a buffer. Rejects if there is no response. */

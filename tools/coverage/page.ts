@@ -108,10 +108,8 @@ async function allRows(): Promise<readonly Row[]> {
   const testedOf = testedEndpoints();
   const ours = new Map<string, { readonly endpoint: Endpoint; readonly operations: string[] }>();
   for (const { endpoint } of await declared()) {
-    const key = keyOf(endpoint);
-    const found = ours.get(key) ?? { endpoint, operations: [] };
+    const found = ours.getOrInsert(keyOf(endpoint), { endpoint, operations: [] });
     found.operations.push(...Object.keys(endpoint.operations));
-    ours.set(key, found);
   }
   const router = createRouter([...ours.values()].map(({ endpoint }) => ({ endpoint, handlers: {} })));
   const rows = new Map<string, Row>();

@@ -37,7 +37,7 @@ function pattern(path: string): string {
   return path
     .split('/')
     .map((part) => {
-      if (!part.startsWith('{')) return part.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
+      if (!part.startsWith('{')) return RegExp.escape(part);
       return part.endsWith('...}') ? '[^\\s\'"`?]+' : '(?:\\$\\{[^}]*\\}|[^\\s\'"`/?])+';
     })
     .join('/');

@@ -7,7 +7,7 @@ export function linkLabels(sources: Sources): ReadonlyMap<string, ReadonlySet<st
   for (const [path, text] of sources) {
     for (const [, label = '', target = ''] of text.matchAll(/\[([^[\]]+)\]\(([\w./#-]+)\)/g)) {
       const href = new URL(siteLink(target), `file:///${path}`).href.slice('file:///'.length);
-      labels.set(href, (labels.get(href) ?? new Set<string>()).add(label.toLowerCase()));
+      labels.getOrInsertComputed(href, () => new Set()).add(label.toLowerCase());
     }
   }
   return labels;

@@ -161,7 +161,7 @@ function assertLenient(changed: readonly (readonly [Mistake, Outcome])[], expect
   assert.deepEqual(labelsOf(changed.filter(([, { status, isWarned }]) => status >= 300 || !isWarned)), []);
   assert.deepEqual(labelsOf(changed.filter(([mistake]) => namesTarget(mistake))), []);
   const found = new Map<string, Set<How>>();
-  for (const [{ endpoint, how }] of changed) found.set(endpoint, (found.get(endpoint) ?? new Set()).add(how));
+  for (const [{ endpoint, how }] of changed) found.getOrInsertComputed(endpoint, () => new Set()).add(how);
   assert.deepEqual([...found].map(([endpoint, hows]) => `${endpoint}: ${[...hows].sort()}`).sort(), expected);
 }
 

@@ -42,7 +42,7 @@ const REQUEST_TIMEOUT = 408;
 
 type OwnerCache = {
   /** By route, the most recently used last. */
-  readonly idle: Map<string, readonly Connection[]>;
+  readonly idle: Map<string, Connection[]>;
   readonly contexts: SharedCache<TlsOptions>;
 };
 
@@ -189,7 +189,7 @@ class Connection {
     const { idle } = cacheOf(this.#connectionOwner);
     const timer = setTimeout(close, Math.min(IDLE_MS_MAX, leftMs)).unref();
     socket.on('close', close);
-    idle.set(this.#route, [...(idle.get(this.#route) ?? []), this]);
+    idle.getOrInsert(this.#route, []).push(this);
     this.#leaveIdle = () => {
       this.#leaveIdle = undefined;
       release();

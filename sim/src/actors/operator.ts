@@ -26,12 +26,7 @@ async function operationToken(world: World, machine: Machine): Promise<string> {
 }
 
 function operationTokensOf(world: World, machine: Machine) {
-  let known = world.operationTokens.get(machine.name);
-  if (known === undefined) {
-    known = { current: undefined, old: [] };
-    world.operationTokens.set(machine.name, known);
-  }
-  return known;
+  return world.operationTokens.getOrInsert(machine.name, { current: undefined, old: [] });
 }
 
 /** Sends a command with a token that was never issued, or that has expired. */

@@ -17,12 +17,7 @@ export const R25: Invariant = {
           request?: { id?: string; client_token?: string };
         };
         const key = `${machine.name}/${request?.id ?? ''}`;
-        let types = lines.get(key);
-        if (types === undefined) {
-          types = new Set();
-          lines.set(key, types);
-        }
-        types.add(type);
+        lines.getOrInsertComputed(key, () => new Set()).add(type);
         hashes.set(key, request?.client_token);
       },
       // While no audit device works, commands that manage the devices are recorded locally on the node: here, in its log.

@@ -28,9 +28,7 @@ export const ADMINISTER = 'sys/mounts';
 const views = new WeakMap<State, View>();
 
 export function viewOf(state: State): View {
-  const view = views.get(state) ?? computedView(state);
-  views.set(state, view);
-  return view;
+  return views.getOrInsertComputed(state, computedView);
 }
 
 export function allows(view: View, principal: number, id: number): boolean {

@@ -155,12 +155,7 @@ export class History {
       const log = logRowOf(key);
       if (log !== undefined) {
         const { fact, isNew } = this.#take(disk, value);
-        let list = records.get(log);
-        if (list === undefined) {
-          list = [];
-          records.set(log, list);
-        }
-        list.push(fact);
+        records.getOrInsert(log, []).push(fact);
         if (isNew) fresh.add(fact);
         continue;
       }
@@ -271,10 +266,7 @@ export class History {
     this.facts.push(fact);
     for (const op of record.ops) {
       if (op.key === COPY_KEY && op.value !== undefined) this.#ended.set(record.previousHash, fact.time);
-      const key = shortKey(op.key);
-      const list = this.byKey.get(key);
-      if (list === undefined) this.byKey.set(key, [fact]);
-      else list.push(fact);
+      this.byKey.getOrInsert(shortKey(op.key), []).push(fact);
     }
     return { fact, isNew: true };
   }
@@ -285,11 +277,7 @@ export class History {
       LedgerState,
       'head' | 'oldest' | 'repairing' | 'damaged'
     >;
-    let generations = this.#generations.get(disk.name);
-    if (generations === undefined) {
-      generations = new Map();
-      this.#generations.set(disk.name, generations);
-    }
+    const generations = this.#generations.getOrInsertComputed(disk.name, () => new Map());
     const before = generations.get(generation);
     const { head, oldest, repairing, damaged } = document;
     const mixture = before?.mixture === true && before.head.hash === head.hash;

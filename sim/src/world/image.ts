@@ -33,13 +33,7 @@ export type ImageOptions = {
 };
 
 export function imageOf(name: string, options: ImageOptions): Promise<Image> {
-  const key = JSON.stringify([name, options]);
-  let image = images.get(key);
-  if (image === undefined) {
-    image = make(name, options);
-    images.set(key, image);
-  }
-  return image;
+  return images.getOrInsertComputed(JSON.stringify([name, options]), () => make(name, options));
 }
 
 /** The policy of tenant tokens, which lets them create child tokens. */

@@ -200,7 +200,7 @@ describe('a filter for long lists', () => {
     const shown = (term: string) => visitor.page.locator('dl.rows > div', { hasText: term }).locator('dd');
     await expect(shown('Holdfast version')).toHaveText(JSON.parse(manifest).version);
     await expect(shown('Vault API level')).toHaveText(
-      new RegExp(`^${String(seal['version']).replace(/[.+]/g, '\\$&')}`),
+      new RegExp(`^${RegExp.escape(String(seal['version']))}`),
     );
   });
 

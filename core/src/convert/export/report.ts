@@ -57,9 +57,7 @@ export class Report {
   /** Adds a candidate read for the final verification, of which a sample is kept for each section. */
   offer(mount: ExportedMount, section: string, check: ExportCheck): void {
     const { samples } = this.#rowOf(mount);
-    const sample = samples.get(section) ?? new Sample(SECTION_CHECKS_MAX);
-    samples.set(section, sample);
-    sample.add(check);
+    samples.getOrInsertComputed(section, () => new Sample(SECTION_CHECKS_MAX)).add(check);
   }
 
   finish(product: Product): ExportReport {

@@ -23,8 +23,7 @@ export async function idsWithout(
 export async function sortedIds(ids: readonly string[], pace: Pace): Promise<readonly string[]> {
   const byStart = new Map<string, string[]>();
   await mapPaced(ids, pace, (id) => {
-    const start = id.slice(0, 2);
-    if (byStart.get(start)?.push(id) === undefined) byStart.set(start, [id]);
+    byStart.getOrInsert(id.slice(0, 2), []).push(id);
   });
   const sorted: string[] = [];
   for (const start of [...byStart.keys()].sort()) {

@@ -29,11 +29,10 @@ export class LocationHistory {
 
   /** Records where a WAL entry shows a mount. Call it in WAL order. */
   see(index: number, mount: MountEntry): void {
-    const locations = this.#locations.get(mount.uuid) ?? [];
+    const locations = this.#locations.getOrInsert(mount.uuid, []);
     const last = locations.at(-1);
     if (last !== undefined && sameLocation(last.location, mount)) return;
     locations.push({ index, location: locationOf(mount) });
-    this.#locations.set(mount.uuid, locations);
   }
 
   has(uuid: string): boolean {

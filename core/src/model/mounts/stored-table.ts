@@ -203,12 +203,7 @@ function withMountAppended(list: List, mount: MountEntry, bytes: number): List {
 }
 
 function sortedItems(list: List, order: SortOrder): readonly MountItem[] {
-  let items = list.sorted.get(order);
-  if (items === undefined) {
-    items = itemsOf(list.mounts, order);
-    list.sorted.set(order, items);
-  }
-  return items;
+  return list.sorted.getOrInsertComputed(order, () => itemsOf(list.mounts, order));
 }
 
 async function headOf(tx: ReadTx, part: TablePart): Promise<Head> {

@@ -259,8 +259,7 @@ function* parameters(body: HclObject, name: string): Steps<ParameterValues | und
     for (const item of object.items) {
       if (item.keys.length !== 1) throw new PolicyError(`"${name}" must be a map of lists`);
       const parameter = (item.keys[0]?.text ?? '').toLowerCase();
-      const list = values.get(parameter) ?? [];
-      values.set(parameter, list);
+      const list = values.getOrInsert(parameter, []);
       if (++seen % STEP_VALUES === 0) yield;
       for (const value of listed(item.value)) {
         list.push(toPlainJson(value));

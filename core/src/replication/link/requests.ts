@@ -29,7 +29,7 @@ export class Requests<Response extends AnyResponse> {
     if (this.#closedBy !== undefined) return Promise.reject(this.#closedBy);
     return new Promise((resolve, reject) => {
       const key = keyOf(expected);
-      this.#waiting.set(key, [...(this.#waiting.get(key) ?? []), { onPart, resolve, reject }]);
+      this.#waiting.getOrInsert(key, []).push({ onPart, resolve, reject });
       send().catch(reject);
     });
   }

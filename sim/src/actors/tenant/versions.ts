@@ -136,12 +136,7 @@ export class Secrets {
   }
 
   #of(path: string): Event<Change>[] {
-    let changes = this.#changes.get(path);
-    if (changes === undefined) {
-      changes = [];
-      this.#changes.set(path, changes);
-    }
-    return changes;
+    return this.#changes.getOrInsert(path, []);
   }
 
   /** With `ahead`, writes with check-and-set on the version that this tenant knows, plus that offset. */

@@ -31,7 +31,7 @@ async function fieldsByAccessor(
     for await (const key of eachKey(tx, POLICY_PREFIX, PAGE_KEYS)) {
       const { policy = '' } = (await getJson<PolicyEntry>(tx, key)) ?? {};
       for (const [, accessor = '', field = ''] of policy.matchAll(ALIAS_TEMPLATE))
-        fields.set(accessor, (fields.get(accessor) ?? new Set<string>()).add(field));
+        fields.getOrInsertComputed(accessor, () => new Set()).add(field);
       await pace();
     }
   }

@@ -134,7 +134,7 @@ async function nestBucket(item: Item): Promise<void> {
   for (const [id, message] of await unpack(item.env, item.value)) {
     if ((await item.tx.get(groupKey(id))) === undefined) continue;
     for (const parentId of new Set(messageOf(GROUP, message, () => undefined).parentIds))
-      children.set(parentId, [...(children.get(parentId) ?? []), id]);
+      children.getOrInsert(parentId, []).push(id);
   }
   for (const [parentId, ids] of children) await nestOrClose(item, parentId, ids);
 }

@@ -15,9 +15,8 @@ function pagesOf(corrupted: readonly string[], keyClass: 'shared' | 'local'): Js
     const [found, path = ''] = entry.split('/');
     if (found !== keyClass) continue;
     const page = Number.parseInt(path.slice(0, 2).padEnd(2, '0'), 16);
-    const subpages = pages.get(page) ?? new Set();
+    const subpages = pages.getOrInsertComputed(page, () => new Set());
     if (path.length > 2) subpages.add(Number.parseInt(path.slice(2, 4).padEnd(2, '0'), 16));
-    pages.set(page, subpages);
   }
   if (pages.size === 0) return null;
   return Object.fromEntries(

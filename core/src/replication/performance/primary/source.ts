@@ -31,12 +31,11 @@ export class ChangeSource {
   /** Returns the Merkle index for `mounts`. It is valid until the second `sweep` from now. */
   indexOf(mounts: MountSet): FilteredIndex {
     const name = `${mounts.kind} ${mounts.uuids.join()}`;
-    const known = this.#indexes.get(name) ?? {
+    const known = this.#indexes.getOrInsertComputed(name, () => ({
       index: new FilteredIndex(this.#ledger, this.#env, selectionOf(mounts)),
       isUsed: true,
-    };
+    }));
     known.isUsed = true;
-    this.#indexes.set(name, known);
     return known.index;
   }
 

@@ -133,7 +133,7 @@ async function keysAt(sets: ReadTx, prefix: string, after: string): Promise<read
 
 /** Reassembles values from their chunks `<prefix><key>/<n>`. The rows of a longer key may sort between two chunks. */
 async function* joined(rows: StrandedRows, prefix: string, after = ''): AsyncGenerator<Entry> {
-  const unfinished = new Map<string, readonly Bytes[]>();
+  const unfinished = new Map<string, Bytes[]>();
   for await (const row of eachRow(rows, prefix, after)) {
     for (const [key, chunks] of unfinished) {
       if (compareKeys(row.key, `${prefix}${key}/${padded(chunks.length)}`) <= 0) continue;
@@ -141,7 +141,7 @@ async function* joined(rows: StrandedRows, prefix: string, after = ''): AsyncGen
       yield { key, value: concat(...chunks) };
     }
     const key = row.key.slice(prefix.length, row.key.lastIndexOf('/'));
-    unfinished.set(key, [...(unfinished.get(key) ?? []), row.value]);
+    unfinished.getOrInsert(key, []).push(row.value);
   }
   for (const [key, chunks] of unfinished) yield { key, value: concat(...chunks) };
 }

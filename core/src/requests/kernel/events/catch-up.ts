@@ -95,7 +95,7 @@ export class CatchUps {
 
   #queue(job: Job): void {
     const [tenant] = job.first.owner;
-    this.#waiting.set(tenant, (this.#waiting.get(tenant) ?? new Set<Job>()).add(job));
+    this.#waiting.getOrInsertComputed(tenant, () => new Set()).add(job);
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#scope.run(() => this.#run(), this.#fail);

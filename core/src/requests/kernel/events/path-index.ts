@@ -14,9 +14,9 @@ export class PathIndex<T> {
   readonly #patterns = new Map<T, Set<string>>();
 
   add(member: T, pattern: string): void {
-    const patterns = this.#patterns.get(member) ?? new Set();
+    const patterns = this.#patterns.getOrInsertComputed(member, () => new Set());
     if (patterns.has(pattern)) return;
-    this.#patterns.set(member, patterns.add(pattern));
+    patterns.add(pattern);
     let node = this.#root;
     for (const name of namesOf(pattern)) {
       if (name.startsWith('*')) node.longestGlob = Math.max(node.longestGlob, name.length - 1);

@@ -183,7 +183,7 @@ export class MountInstances implements Mounts {
   readonly #unconfirmed = new Map<Instance, MountId>();
   readonly #pools = new Memory();
   /** The wakeups that end the pauses of the jobs, by mount type. */
-  readonly #wakeups = new Map<string, readonly Wakeup[]>();
+  readonly #wakeups = new Map<string, Wakeup[]>();
 
   constructor(deps: MountInstancesDeps) {
     this.#deps = deps;
@@ -213,7 +213,7 @@ export class MountInstances implements Mounts {
 
   /** Lets the mounts of this type wake a job. */
   addWakeup(type: string, wakeup: Wakeup): void {
-    this.#wakeups.set(type, [...(this.#wakeups.get(type) ?? []), wakeup]);
+    this.#wakeups.getOrInsert(type, []).push(wakeup);
   }
 
   wakeJobs({ type }: MountEntry): void {

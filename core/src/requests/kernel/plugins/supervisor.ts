@@ -250,8 +250,7 @@ export class Supervisor implements Supervision {
       new Processes({ env, plugins, scope: this.#scope, shares: this.#shares, count: this.#count }, entry);
     this.#entries.add(processes);
     const binding: Binding = { mount, user, processes, restarts: new Restarts(env) };
-    if (!isTransient)
-      this.#bindings.set(mount.uuid, (this.#bindings.get(mount.uuid) ?? new Map()).set(key, binding));
+    if (!isTransient) this.#bindings.getOrInsertComputed(mount.uuid, () => new Map()).set(key, binding);
     return binding;
   }
 

@@ -34,7 +34,7 @@ export function declaredKeysOnly(report: (key: string) => void = failTest): NonN
     const [, uuid, below = ''] = IN_MOUNT.exec(key) ?? [];
     if (uuid === undefined) check(builtinTableOf(key), key);
     else if (tables.has(uuid)) check(tables.get(uuid), below);
-    else early.set(uuid, (early.get(uuid) ?? new Set<string>()).add(below));
+    else early.getOrInsertComputed(uuid, () => new Set()).add(below);
   };
 }
 

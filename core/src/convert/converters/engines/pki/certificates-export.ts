@@ -228,13 +228,13 @@ function crlIssuersOf(item: ExportItem): Promise<ReadonlyMap<string, readonly Cr
     const rank = (issuer: Issuer) =>
       2 * Number(canSign(catalog, issuer, 'crl-signing')) + Number(canSign(catalog, issuer, 'ocsp-signing'));
     const ranked = catalog.issuers.map((issuer) => ({ issuer, rank: rank(issuer) }));
-    const byList = new Map<string, readonly CrlIssuer[]>();
+    const byList = new Map<string, CrlIssuer[]>();
     let zeros = 0;
     for (const { issuer } of ranked.sort((a, b) => b.rank - a.rank)) {
       if (byList.has(authorityOf(issuer))) continue;
       const lister = { issuer, hasKey: keyOfIssuer(catalog, issuer) !== undefined, zeros: ++zeros };
       byList.set(authorityOf(issuer), [lister]);
-      byList.set(issuer.subjectHash, [...(byList.get(issuer.subjectHash) ?? []), lister]);
+      byList.getOrInsert(issuer.subjectHash, []).push(lister);
     }
     return byList;
   });

@@ -389,9 +389,11 @@ class CollectionChanges {
   add(rules: readonly Collection[], change: LostChange, record: LogRecord | undefined): void {
     for (const rule of rules) {
       const entry = keyOfOwner(change.owner, rule.collectionOf(change.key) ?? '');
-      const kinds = this.#entries.get(entry) ?? new Map<string, ItemChanges>();
-      const changes = kinds.get(rule.kind) ?? new ItemChanges(change.owner, rule, `${entry} ${rule.kind}`);
-      this.#entries.set(entry, kinds.set(rule.kind, changes));
+      const kinds = this.#entries.getOrInsertComputed(entry, () => new Map());
+      const changes = kinds.getOrInsertComputed(
+        rule.kind,
+        () => new ItemChanges(change.owner, rule, `${entry} ${rule.kind}`),
+      );
       changes.add(change, record);
     }
   }

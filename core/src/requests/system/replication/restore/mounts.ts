@@ -72,7 +72,7 @@ export async function keepInMounts(restoring: Restoring, restored: readonly Moun
   const differing = new Map<string, Set<string>>();
   for (const key of restoring.differing) {
     const { owner, below } = locateKey(key);
-    differing.set(owner, (differing.get(owner) ?? new Set()).add(below));
+    differing.getOrInsertComputed(owner, () => new Set()).add(below);
     await pace();
   }
   const keysOf = (mount: MountEntry) => differing.get(trackingKeyOf(mount)) ?? new Set<string>();

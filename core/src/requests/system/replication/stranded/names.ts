@@ -70,8 +70,8 @@ async function readNames(core: Core, id: string, first: Change | undefined): Pro
             if (!hasBegun || named === NAMED_MAX) return;
             named += 1;
             const rule = ruling.way === 'items' ? ruling.rules[0] : ruling.rule;
-            const names = records.get(record?.index) ?? new Map<string, Name>();
-            records.set(record?.index, names.set(whole, { path: ruling.path, kind: rule?.kind ?? '' }));
+            const names = records.getOrInsertComputed(record?.index, () => new Map());
+            names.set(whole, { path: ruling.path, kind: rule?.kind ?? '' });
             if (rule && 'items' in rule) collections.set(whole, [owner?.mount.uuid ?? '', rule.path]);
           },
         },
