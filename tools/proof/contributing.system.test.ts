@@ -14,7 +14,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { ROOT } from './layers.ts';
+import { ROOT } from '../layers.ts';
 
 /** A block's first line names a new file, or an existing file and the list in it that gets the block's lines. */
 const BLOCK = /^ *```ts\n *\/\/ ([\w/.-]+)(?:, in (\w+))?\n([\s\S]*?)^ *```/gm;
