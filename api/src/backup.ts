@@ -35,6 +35,9 @@ export const NODE_ACCESS_TEXT: Readonly<Record<NodeAccess['access'], string>> = 
   unknown: 'has not reported; its access is unknown',
 };
 
+export const SHARE_DESTINATION =
+  'Use a bucket or a shared directory, and give every node of every cluster access to it.';
+
 export type WindowWarning = {
   readonly kind: 'shrunk' | 'nodes' | 'keys';
   readonly message: string;

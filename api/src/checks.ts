@@ -1,6 +1,13 @@
-/** The checks of readiness and the doctor. Each builds its own results, and gives one that has not passed its condition. */
+/**
+ * The checks of readiness and the doctor. One that passes returns `go(reason)`. One that does not returns a finding from a table,
+ * with that finding's values. The table declares its rows with `warn`, `stop` and `unknown`.
+ */
 import type { Code } from './conditions/table.ts';
 import type { Check } from './failover.ts';
+import type { Severity } from './severity.ts';
+
+/** What a finding says. It has the subject and the condition of its check, unless it names its own. */
+export type Words = Pick<Check, 'reason' | 'remedy'> & Partial<Pick<Check, 'subject' | 'code'>>;
 
 export const LINK = check('link', 'link-down');
 export const WRITES = check('link', 'safety-suspended', 'writes-blocked').of('writes');
@@ -43,35 +50,35 @@ export const PUBLIC_ADDRESS = check('public-name', 'public-address');
 export const TOKEN = check('token', 'token');
 export const READINESS = check('readiness', 'not-ready');
 
+/** Returns `finding(name, values)` for a table. The type of `values` is that which the named row declares. */
+export function finderOf<Table extends Record<string, (...values: never) => unknown>>(table: Table) {
+  // The compiler does not relate the row of a generic name to its own parameters and result.
+  return <Name extends keyof Table>(name: Name, ...values: Parameters<Table[Name]>) =>
+    table[name]?.(...(values as never)) as ReturnType<Table[Name]>;
+}
+
+/** Returns a pass with the words of `found`, for a measurement that reads the same on both sides of its limit. */
+export function passed<Name extends string>(found: Check<Name>): Check<Name> {
+  return { name: found.name, subject: found.subject, state: 'go', reason: found.reason, remedy: '' };
+}
+
 /** `ifStopped` is the condition of a failure, where that differs from the one of a warning. */
-function check<Name extends string>(name: Name, code: Code, ifStopped = code) {
+function check<Name extends string>(name: Name, ifWarned: Code, ifStopped = ifWarned) {
   /** Returns the check of one subject, such as a device or a secondary. */
-  const of = (subject: string) => ({
-    go: (reason: string): Check<Name> => ({ name, subject, state: 'go', reason, remedy: '' }),
-    warn: (reason: string, remedy: string): Check<Name> => ({
-      name,
-      subject,
-      state: 'warn',
-      reason,
-      remedy,
-      code,
-    }),
-    stop: (reason: string, remedy: string): Check<Name> => ({
-      name,
-      subject,
-      state: 'stop',
-      reason,
-      remedy,
-      code: ifStopped,
-    }),
-    unknown: (reason: string, remedy: string) => ({
-      name,
-      subject,
-      state: 'unknown' as const,
-      reason,
-      remedy,
-      code,
-    }),
-  });
+  const of = (ownSubject: string) => {
+    const row =
+      <State extends Severity>(state: State, ownCode: Code) =>
+      <Values extends readonly unknown[]>(wordsOf: (...values: Values) => Words) =>
+      (...values: Values) => {
+        const { subject = ownSubject, reason, remedy, code = ownCode } = wordsOf(...values);
+        return { name, subject, state, reason, remedy, code };
+      };
+    return {
+      go: (reason: string): Check<Name> => ({ name, subject: ownSubject, state: 'go', reason, remedy: '' }),
+      warn: row('warn', ifWarned),
+      stop: row('stop', ifStopped),
+      unknown: row('unknown', ifWarned),
+    };
+  };
   return { ...of(''), of };
 }

@@ -5,15 +5,7 @@
  * cause comes first, and records the nodes that it applies to for the rules after it.
  */
 import assert from 'node:assert/strict';
-import {
-  type Alert,
-  alertsOf,
-  type Condition,
-  type Scope,
-  stepOf,
-  UNNAMED,
-  worded,
-} from '@holdfast/api/conditions/condition';
+import { type Alert, alertsOf, type Condition, type Scope, stepOf } from '@holdfast/api/conditions/condition';
 import { CONDITIONS } from '@holdfast/api/conditions/table';
 import { WARNINGS } from '@holdfast/api/conditions/warnings';
 import { manualPath } from '@holdfast/api/manual';
@@ -82,7 +74,7 @@ export function alertRules(): readonly Rule[] {
       (alert, at, alerts): Rule => ({
         ...alert,
         code,
-        nextStep: `${alert.caution ?? ''} ${worded(stepOf(condition).text, UNNAMED)}`
+        nextStep: `${alert.caution ?? ''} ${stepOf(condition).text}`
           .trim()
           .replace(/^./, (first) => first.toUpperCase()),
         hiddenBy: [

@@ -55,28 +55,14 @@ export type Alert = {
   readonly by?: string;
 };
 
-/** What the general advice of a condition can name. An alert knows less than the status, and uses `UNNAMED`. */
-export type Names = {
-  /** The cluster that has the problem, its affected nodes, and the address at which the next step is taken. */
-  readonly site: string;
-  readonly nodes: string;
-  readonly address: string;
-  readonly primary: string;
-  /** The cluster that does not serve, and its addresses. */
-  readonly peer: string;
-  readonly peerNodes: string;
-  /** The servers without which there is no quorum. */
-  readonly voters: string;
-  /** A sentence, with a space after it, that offers a failover if one is possible. */
-  readonly failover: string;
-  /** The remedy of the check that has found the problem. */
-  readonly remedy: string;
-};
-
-export type Text = string | ((names: Names) => string);
+/**
+ * What a condition learns from a readiness check that has found it: the address of the site, and the remedy of the finding. The
+ * node words that remedy, because a client may be of another release, and not know the finding.
+ */
+export type FailedCheck = { readonly address: string; readonly remedy: string };
 
 export type Step = {
-  readonly text: Text;
+  readonly text: string;
   /** The name of the CLI command. `args` follow its `-address`. */
   readonly command?: string | undefined;
   readonly args?: readonly string[];
@@ -89,18 +75,21 @@ export type Advice = {
   readonly severity: Exclude<Severity, 'go' | 'skipped'>;
   readonly kind: (typeof KINDS)[number];
   /** What the condition means for clients or data. */
-  readonly risk: Text;
+  readonly risk: string;
   /** The next step. A plain text describes an action on a host. */
-  readonly next: Step | Text;
+  readonly next: Step | string;
   /** The runbook section to link. Defaults to the entry of the condition's first alert in docs/alerts.md. */
   readonly section?: RunbookSection;
   /** The alert whose entry in docs/alerts.md is linked, even if `section` is set. */
   readonly alert?: string;
 };
 
+/** The part of the advice that depends on a condition's values. */
+export type NamedAdvice = Pick<Advice, 'next'> & Partial<Pick<Advice, 'risk'>>;
+
 export type Condition = Advice & {
   /** How the advice differs if a readiness check has found the condition, or if a node reports it as a fault in its metrics. */
-  readonly ofCheck?: Partial<Advice>;
+  readonly ofCheck?: (check: FailedCheck) => Partial<Advice>;
   readonly ofFault?: Partial<Advice>;
   readonly causes?: Causes;
   /** The condition's alerts. A firing alert inhibits the later ones in this list at the same site. */
@@ -114,17 +103,7 @@ export type Declaration = Omit<Condition, 'severity' | 'kind'> & Partial<Conditi
 export const NODE = '{{ $labels.instance }}';
 export const STATUS = "run 'holdfast operator dr status -brief'";
 
-export const UNNAMED: Names = {
-  site: `the cluster of ${NODE}`,
-  nodes: 'the affected node',
-  address: NODE,
-  primary: 'the primary',
-  peer: 'the other cluster',
-  peerNodes: '',
-  voters: 'the missing voters',
-  failover: '',
-  remedy: 'Apply the remedy that the status names.',
-};
+export const ANY_CHECK: FailedCheck = { address: NODE, remedy: 'Apply the remedy that the status names.' };
 
 const rule =
   (severity: Alert['severity']) =>
@@ -146,6 +125,13 @@ export function causesIn(scope: Scope, ...codes: readonly string[]): Causes {
   return Object.fromEntries(codes.map((code) => [code, scope]));
 }
 
-export function worded(text: Text, names: Names): string {
-  return typeof text === 'string' ? text : text(names);
+/**
+ * Declares a condition's values, and the advice that names them. `unnamed` gives their type, and stands in for them in the general
+ * advice, because an alert knows less than the status.
+ */
+export function naming<Values, Named extends NamedAdvice>(
+  unnamed: Values,
+  adviceOf: (values: Values) => Named,
+) {
+  return { ...adviceOf(unnamed), adviceOf };
 }

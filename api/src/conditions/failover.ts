@@ -1,6 +1,6 @@
 /** The conditions (reportable problems) of a failover, from the loss of the primary until its lost writes are put back. */
 
-import { causesIn, type Declaration, type Names, NODE, page, STATUS, THRESHOLDS, warn } from './condition.ts';
+import { causesIn, type Declaration, NODE, naming, page, STATUS, THRESHOLDS, warn } from './condition.ts';
 import {
   BLOCKING,
   commandStep,
@@ -14,9 +14,15 @@ import {
 const SILENT =
   '(vault_replication_dr_seconds_since_contact > 15 unless on (instance) (holdfast:member and on (dr_set) holdfast:serving))';
 const ARMED = 'on (instance) vault_replication_dr_auto_failover_armed == 1';
-const UNKNOWN_LOSS = ({ primary, peer }: Names) =>
+
+/** The cluster that serves, and the one that does not, with its addresses. */
+type Pair = { readonly primary: string; readonly peer: string; readonly peerNodes: string };
+
+const ANY_PAIR: Pair = { primary: 'the primary', peer: 'the other cluster', peerNodes: '' };
+const ITS_CLUSTER = `the cluster of ${NODE}`;
+const unknownLoss = ({ primary, peer }: Pair) =>
   `${peer} cannot take over, and ${primary} may lack the last writes and revocations of ${peer}.`;
-const start = ({ peer, peerNodes }: Names) =>
+const start = ({ peer, peerNodes }: Pair) =>
   `Start and unseal the servers of ${peer}${peerNodes && ` (${peerNodes})`}, or repair their network.`;
 
 export const FAILOVER_CONDITIONS = {
@@ -24,10 +30,12 @@ export const FAILOVER_CONDITIONS = {
     severity: 'stop',
     kind: 'two-primaries',
     risk: 'Their data diverges, and a revocation on one does not apply on the other.',
-    next: commandStep(
-      'demote',
-      ({ site }) => `Demote ${site}, the former primary. It keeps its writes, and can then rejoin.`,
-    ),
+    ...naming({ former: ITS_CLUSTER }, ({ former }) => ({
+      next: commandStep(
+        'demote',
+        `Demote ${former}, the former primary. It keeps its writes, and can then rejoin.`,
+      ),
+    })),
     section: 'two-clusters-are-primary',
     alerts: page('SplitBrain', '30s', {
       expr: 'bottomk by (dr_set) (1, holdfast:serving) and on (dr_set) count by (dr_set) (count by (dr_set, dr_cluster) (holdfast:serving)) > 1',
@@ -39,11 +47,12 @@ export const FAILOVER_CONDITIONS = {
     severity: 'stop',
     kind: 'failover-pending',
     risk: MAYBE_NO_SERVICE,
-    next: commandStep(
-      'doctor',
-      ({ site, primary }) =>
-        `${site} has not taken over, so ${primary} may still serve and renew its lease at the witness. Check the link before any failover.`,
-    ),
+    ...naming({ secondary: ITS_CLUSTER, primary: 'the primary' }, ({ secondary, primary }) => ({
+      next: commandStep(
+        'doctor',
+        `${secondary} has not taken over, so ${primary} may still serve and renew its lease at the witness. Check the link before any failover.`,
+      ),
+    })),
     section: 'an-automatic-failover-is-pending',
     alerts: page('FailoverPending', '1m', {
       expr: `${SILENT} and ${ARMED}`,
@@ -54,10 +63,12 @@ export const FAILOVER_CONDITIONS = {
     severity: 'stop',
     kind: 'primary-down',
     risk: NO_SERVICE,
-    next: commandStep(
-      'failover',
-      ({ primary }) => `If ${primary} cannot be started soon, make sure that it is stopped, and fail over.`,
-    ),
+    ...naming({ primary: 'the primary' }, ({ primary }) => ({
+      next: commandStep(
+        'failover',
+        `If ${primary} cannot be started soon, make sure that it is stopped, and fail over.`,
+      ),
+    })),
     section: 'the-primary-is-down',
     alerts: page('PrimarySilent', '15s', {
       expr: `${SILENT} unless ${ARMED}`,
@@ -67,8 +78,10 @@ export const FAILOVER_CONDITIONS = {
   },
   'auto-failover': {
     kind: 'old-primary-away',
-    risk: UNKNOWN_LOSS,
-    next: (names) => `${start(names)} It rejoins by itself.`,
+    ...naming(ANY_PAIR, (pair) => ({
+      risk: unknownLoss(pair),
+      next: `${start(pair)} It rejoins by itself.`,
+    })),
     section: 'after-an-automatic-failover',
     alerts: page('AutoFailover', '', {
       expr: `vault_replication_dr_seconds_since_auto_failover >= 0 < ${THRESHOLDS.failoverSeconds}`,
@@ -77,8 +90,10 @@ export const FAILOVER_CONDITIONS = {
   },
   'old-primary-away': {
     kind: 'old-primary-away',
-    risk: UNKNOWN_LOSS,
-    next: (names) => `${start(names)} Keep clients away from it, and check again.`,
+    ...naming(ANY_PAIR, (pair) => ({
+      risk: unknownLoss(pair),
+      next: `${start(pair)} Keep clients away from it, and check again.`,
+    })),
     section: 'the-old-primary-is-back',
     causes: causesIn('set', 'split-brain', 'fenced'),
     // The only warning that inhibits paging alerts, because an operator has just failed over or was paged for it. It therefore
@@ -90,8 +105,10 @@ export const FAILOVER_CONDITIONS = {
   },
   fenced: {
     kind: 'fenced',
-    risk: UNKNOWN_LOSS,
-    next: commandStep('follow', 'Rejoin it as a DR secondary. Its unreplicated writes are saved.'),
+    ...naming(ANY_PAIR, (pair) => ({
+      risk: unknownLoss(pair),
+      next: commandStep('follow', 'Rejoin it as a DR secondary. Its unreplicated writes are saved.'),
+    })),
     section: 'the-old-primary-is-back',
     causes: { 'auto-failover': 'set' },
     // The delay gives the operator who has just started the site time to rejoin it. A fenced copy needs no rejoin, and has the
@@ -121,7 +138,7 @@ export const FAILOVER_CONDITIONS = {
   'secondary-down': {
     kind: 'secondary-down',
     risk: NO_FAILOVER,
-    next: (names) => `${start(names)} Do not fail over: ${names.primary} serves.`,
+    ...naming(ANY_PAIR, (pair) => ({ next: `${start(pair)} Do not fail over: ${pair.primary} serves.` })),
     section: 'the-dr-secondary-is-behind-or-not-ready',
     causes: { 'old-primary-away': 'stopped-consequence' },
     alerts: page('SecondaryDown', '1m', {

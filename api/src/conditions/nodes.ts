@@ -1,8 +1,9 @@
 /** The conditions (reportable problems) of nodes, their clusters, and the network path from clients to them. */
 
-import { causesIn, type Declaration, NODE, page, STATUS, THRESHOLDS, warn } from './condition.ts';
+import { causesIn, type Declaration, NODE, naming, page, STATUS, THRESHOLDS, warn } from './condition.ts';
 import {
   BLOCKING,
+  CHECK_NODES,
   commandStep,
   NO_REPLICATION,
   NO_SERVICE,
@@ -16,6 +17,20 @@ const CLUSTER = 'job, cluster, exported_cluster';
 /** Causes that explain a stopped site: the other site is taking over, or has done so. */
 const REPLACED = causesIn('stopped-consequence', 'failover-pending', 'old-primary-away');
 const NODE_MISSING = { causes: causesIn('site', 'sealed', 'writes-refused') };
+
+/** How a lost quorum offers a failover, by what is known of the DR secondaries. */
+const OR_FAIL_OVER = {
+  none: '',
+  unread:
+    'If they will not return soon, check that the DR secondary can take over, then stop the survivor and fail over. ',
+  ready: 'If they will not return soon, stop the survivor and fail over. ',
+};
+export type LostQuorum = {
+  /** The addresses of the nodes that do not respond. */
+  readonly down: readonly string[];
+  readonly secondary: keyof typeof OR_FAIL_OVER;
+};
+const ANY_QUORUM: LostQuorum = { down: [], secondary: 'none' };
 
 export const NODE_CONDITIONS = {
   sealed: {
@@ -39,8 +54,9 @@ export const NODE_CONDITIONS = {
     severity: 'stop',
     kind: 'quorum',
     risk: NO_SERVICE,
-    next: ({ voters, failover }) =>
-      `Start ${voters}, or repair the network between the nodes. ${failover}Only if they are lost for good, rebuild the quorum as the runbook describes.`,
+    ...naming(ANY_QUORUM, ({ down, secondary }) => ({
+      next: `Start ${down.length > 0 ? `the servers on ${down.join(', ')}` : 'the missing voters'}, or repair the network between the nodes. ${OR_FAIL_OVER[secondary]}Only if they are lost for good, rebuild the quorum as the runbook describes.`,
+    })),
     section: 'a-cluster-has-lost-its-quorum',
     causes: REPLACED,
     alerts: page('RaftNoQuorum', '30s', {
@@ -76,9 +92,11 @@ export const NODE_CONDITIONS = {
   'node-down': {
     kind: 'node-down',
     risk: 'The cluster still works, but the loss of another node may stop it.',
-    next: ({ nodes }) => `Start the server on ${nodes}, or repair its network. It catches up by itself.`,
+    ...naming({ node: 'the affected node' }, ({ node }) => ({
+      next: `Start the server on ${node}, or repair its network. It catches up by itself.`,
+    })),
     section: 'a-node-is-down',
-    ofCheck: { next: commandStep('doctor', 'Check its nodes.') },
+    ofCheck: () => ({ next: CHECK_NODES }),
     causes: {
       ...REPLACED,
       ...causesIn('stopped-consequence', 'primary-down', 'writes-blocked'),
@@ -173,7 +191,7 @@ export const NODE_CONDITIONS = {
   certificate: {
     risk: 'Clients refuse an expired certificate.',
     next: RENEW,
-    ofCheck: { kind: 'readiness', section: 'a-certificate-has-expired' },
+    ofCheck: () => ({ kind: 'readiness', section: 'a-certificate-has-expired' }),
     causes: { 'certificate-expired': 'node' },
     // The second alert leaves out short-lived certificates: those with at most two days left, or replaced in the last two weeks.
     alerts: [

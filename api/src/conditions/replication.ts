@@ -1,6 +1,17 @@
 /** The conditions (reportable problems) that put a failover or a recovery at risk while the primary serves. */
 
-import { causesIn, type Declaration, type Names, NODE, page, STATUS, THRESHOLDS, warn } from './condition.ts';
+import {
+  ANY_CHECK,
+  causesIn,
+  type Declaration,
+  type FailedCheck,
+  type NamedAdvice,
+  NODE,
+  page,
+  STATUS,
+  THRESHOLDS,
+  warn,
+} from './condition.ts';
 import {
   commandStep,
   FAILING_OVER,
@@ -18,16 +29,21 @@ const UNLESS_FENCED = 'unless on (instance) vault_core_fenced == 1';
 const TOKEN_LEFT = 'holdfast_on_call_token_expiry_time - time()';
 const UNPROTECTED = { ...NO_REPLICATION, unprotected: 'set' } as const;
 const SECONDARY_SECTION = { section: 'the-dr-secondary-is-behind-or-not-ready' } as const;
-const CHECK_ADVICE = {
+const NOT_READY = {
   ...SECONDARY_SECTION,
   kind: 'readiness',
-  next: REMEDY,
   risk: 'A failover may fail, or lose data.',
 } as const;
+/** Declares the next step of a condition that a check finds, and that has no other. */
+const byCheck = (ofCheck: (check: FailedCheck) => NamedAdvice) => ({
+  next: ofCheck(ANY_CHECK).next,
+  ofCheck,
+});
+const CHECK_ADVICE = { ...NOT_READY, ...byCheck(REMEDY) };
 /** Advice for plugin checks. The check's remedy already names the node, which may belong to the other site. */
 const PLUGIN_CHECK_ADVICE = {
-  ...CHECK_ADVICE,
-  next: ({ remedy }: Names) => remedy,
+  ...NOT_READY,
+  ...byCheck(({ remedy }) => ({ next: remedy })),
   section: 'a-plugin-fails',
 } as const;
 const LINK_DOWN = {
@@ -71,7 +87,7 @@ export const REPLICATION_CONDITIONS = {
   },
   'link-down': {
     ...LINK_DOWN,
-    ofCheck: CHECK_ADVICE,
+    ofCheck: (check) => ({ ...NOT_READY, ...REMEDY(check) }),
     causes: UNPROTECTED,
     alerts: [
       page('SourceNeedsKeys', '5m', {
@@ -92,7 +108,7 @@ export const REPLICATION_CONDITIONS = {
       'doctor',
       'It catches up by itself. If the lag keeps growing, check its network and disks.',
     ),
-    ofCheck: CHECK_ADVICE,
+    ofCheck: (check) => ({ ...NOT_READY, ...REMEDY(check) }),
     causes: UNPROTECTED,
     alerts: warn('StandbyBehind', '2m', {
       expr: 'vault_replication_dr_lag_seconds > 30 unless vault_replication_dr_lag_seconds <= 30 + 2 * vault_replication_dr_snapshot_interval_seconds',
@@ -145,8 +161,8 @@ export const REPLICATION_CONDITIONS = {
     }),
   },
   'drill-due': {
-    ...CHECK_ADVICE,
-    next: { text: REMEDY, page: ['Open drills', 'dr/drills'] },
+    ...NOT_READY,
+    ...byCheck((check) => ({ next: { text: REMEDY(check).next, page: ['Open drills', 'dr/drills'] } })),
   },
   'recovery-keys-untested': CHECK_ADVICE,
   /** The doctor finds that nodes differ from each other, or from their files. */
@@ -154,7 +170,9 @@ export const REPLICATION_CONDITIONS = {
   witness: {
     kind: 'witness',
     risk: MANUAL_FAILOVER_RISK,
-    next: commandStep('doctor', ({ remedy }) => `${remedy} The doctor tries it from each node.`),
+    ...byCheck(({ remedy }) => ({
+      next: commandStep('doctor', `${remedy} The doctor tries it from each node.`),
+    })),
     section: 'automatic-failover-is-not-armed',
     causes: { 'writes-blocked': 'site' },
     alerts: page('WitnessUnreachable', '2m', {
@@ -187,7 +205,7 @@ export const REPLICATION_CONDITIONS = {
     risk: NO_RECOVERY,
     next: 'Correct that error at the backup destination. The server retries by itself, and the runbook shows how to retry at once.',
     section: 'backups-are-failing',
-    ofCheck: { next: { text: REMEDY, page: ['Open backups', 'backups'] } },
+    ofCheck: (check) => ({ next: { text: REMEDY(check).next, page: ['Open backups', 'backups'] } }),
     ofFault: {
       next: statusStep('Read the error in the status of that cluster.'),
       alert: 'HoldfastBackupFailing',

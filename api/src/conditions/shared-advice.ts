@@ -2,7 +2,7 @@
  * The steps, risks and causes that several conditions (reportable problems) share. A cause is another condition that explains
  * one, and is reported in its place.
  */
-import { type Causes, causesIn, type Names, type Step, type Text } from './condition.ts';
+import { type Causes, causesIn, type FailedCheck, type Step } from './condition.ts';
 
 export const NO_SERVICE = 'Clients get no secrets.';
 export const MAYBE_NO_SERVICE = 'Clients may get no secrets.';
@@ -21,17 +21,19 @@ const PAGES = {
 } as const;
 
 /** Returns a step that runs an `operator dr` command, with the matching page of the Web UI. */
-export function commandStep(name: keyof typeof PAGES, text: Text, ...args: readonly string[]): Step {
+export function commandStep(name: keyof typeof PAGES, text: string, ...args: readonly string[]): Step {
   return { text, command: `operator dr ${name}`, args, page: PAGES[name] };
 }
 
 /** Returns a step that reads the brief DR status. */
-export function statusStep(text: Text): Step {
+export function statusStep(text: string): Step {
   return commandStep('status', text, '-brief');
 }
 
+export const CHECK_NODES = commandStep('doctor', 'Check its nodes.');
+
 /** The next step of a condition whose remedy depends on what a check has found. */
-export const REMEDY = ({ address, remedy }: Names) => `On ${address}: ${remedy}`;
+export const REMEDY = ({ address, remedy }: FailedCheck) => ({ next: `On ${address}: ${remedy}` });
 
 /** Causes for which the other site has stopped, and has its own alert that says why. */
 export const SITE_STOPPED = causesIn('stopped-cause', 'quorum', 'sealed', 'no-active-node', 'secondary-down');
@@ -58,7 +60,7 @@ export const DETACH_COPY =
   'To rehearse on this copy, detach it with "holdfast write sys/replication/dr/primary/disable force=true". A rejoin would make it a DR secondary of the original.';
 
 /** The next step for a DR secondary that has left its replication set. */
-export const SECONDARY_LEFT = ({ peer, primary }: Pick<Names, 'peer' | 'primary'>) =>
+export const SECONDARY_LEFT = ({ peer, primary }: { peer: string; primary: string }) =>
   `Keep clients away from ${peer}. Revoke it on ${primary}, and add it again if it is to be a DR secondary.`;
 export const PRIMARY_LEFT = 'Do not fail over while it serves. Read its status.';
 

@@ -14,7 +14,7 @@ export const STORAGE_CONDITIONS = {
     risk: 'Every request that the node serves fails.',
     next: 'Free space on the disk of the audit log on that host, or repair its collector.',
     section: 'no-audit-device-works',
-    ofCheck: { next: REMEDY },
+    ofCheck: REMEDY,
     alerts: page('AuditFailing', '', {
       expr: 'increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0',
       summary: `Requests to ${NODE} fail because no audit device logs them`,
@@ -23,7 +23,7 @@ export const STORAGE_CONDITIONS = {
   audit: {
     risk: 'Its log lacks entries. Requests fail unless another device works.',
     next: 'Free its disk, or repair its collector. The server log names the device.',
-    ofCheck: { kind: 'audit', next: REMEDY, section: 'no-audit-device-works' },
+    ofCheck: (check) => ({ ...REMEDY(check), kind: 'audit', section: 'no-audit-device-works' }),
     causes: { 'no-audit-device': 'node' },
     alerts: warn('AuditDeviceFailing', '', {
       expr: 'increase(vault_audit_sink_failure[5m]) > 0',
@@ -72,7 +72,7 @@ export const STORAGE_CONDITIONS = {
     risk: WRITES_FAIL,
     next: 'Check the disk or database of that host, and the server log.',
     section: 'commits-fail-or-hang',
-    ofCheck: { next: REMEDY },
+    ofCheck: REMEDY,
     causes: { 'writes-refused': 'node', quorum: 'node', 'no-active-node': 'site' },
     alerts: page('CommitsFailing', '1m', {
       expr: 'vault_core_unfit{cause="commits"} == 1 and on (instance) vault_core_active == 1',
@@ -88,7 +88,7 @@ export const STORAGE_CONDITIONS = {
       command: 'write',
     },
     section: 'data-corruption',
-    ofCheck: { next: REMEDY },
+    ofCheck: REMEDY,
     alerts: [
       page('DataDamaged', '1m', {
         expr: 'vault_storage_damaged == 1',

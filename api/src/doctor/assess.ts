@@ -3,10 +3,7 @@
  * passes while a node is missing. Pure.
  */
 
-import { CLOCKS, NETWORK, NODES, PUBLIC_ADDRESS, SETTINGS } from '../checks.ts';
-import { stepOf, UNNAMED, worded } from '../conditions/condition.ts';
 import { PRIMARY_LEFT, SECONDARY_LEFT } from '../conditions/shared-advice.ts';
-import { CONDITIONS, type Code } from '../conditions/table.ts';
 import { counted } from '../counted.ts';
 import { bySeverity, isFinding, worstOf } from '../severity.ts';
 import {
@@ -20,6 +17,7 @@ import {
 } from '../survey/survey.ts';
 import { clusterWithAddress, primariesIn } from '../who-serves.ts';
 import { compareFiles, type Gap, type Generated, NEVER_COMPARED } from './files.ts';
+import { finding } from './findings.ts';
 import {
   authorityOf,
   type DeploymentFinding,
@@ -27,6 +25,7 @@ import {
   DOCTOR_CHECKS,
   type DoctorCheckName,
   type LocatedCheck as Located,
+  type NodeCheck,
   PUBLIC_NAME,
 } from './report.ts';
 
@@ -50,14 +49,6 @@ const PASSED: Readonly<Partial<Record<DoctorCheckName, string>>> = {
 };
 /** Checks that compare nodes with each other, so that no single node reports them. */
 const COMPARISONS: readonly DoctorCheckName[] = ['nodes', 'settings', 'files', 'clocks'];
-
-const SPLIT_BRAIN = {
-  name: 'nodes',
-  subject: '',
-  state: 'stop',
-  code: 'split-brain',
-  remedy: `${worded(stepOf(CONDITIONS['split-brain']).text, { ...UNNAMED, site: 'the cluster with the lower epoch' })} "holdfast operator dr status -brief" has the command.`,
-} as const;
 
 /** Builds the doctor's report. `sites` says which clusters serve, also those that gave no report. Files are checked only with `generated`. */
 export function assessDeployment(
@@ -123,7 +114,7 @@ export function assessDeployment(
     checks: (Object.keys(DOCTOR_CHECKS) as DoctorCheckName[])
       .filter((name) => name !== 'files' || generated)
       .map((name) => {
-        const found = findings.filter((finding) => finding.name === name);
+        const found = findings.filter((one) => one.name === name);
         if (found.length > 0)
           return { name, state: worstOf(found), summary: `${counted(found.length, 'finding')}.` };
         if (missing.length > 0)
@@ -188,16 +179,14 @@ function unreportedPrimaries(visits: Visits, sites: readonly Site[]): readonly M
   const primaries = visits.filter(({ report }) => report.role === 'primary');
   const writers = primariesIn(sites).filter((seen) => isIn(primaries, seen) || !isIn(visits, seen));
   const [newest, ...rivals] = writers.map(clusterWithAddress);
-  if (rivals.length === 0) return [];
-  const warnings = rivals.map((rival) => ` ${rival} also accepts writes: keep clients away from it.`);
-  const reason = `Split brain: ${newest} serves now.${warnings.join('')}`;
+  if (newest === undefined || rivals.length === 0) return [];
   return writers
     .filter((site) => !isIn(visits, site))
     .map((site) => ({
       node: authorityOf(addressOf(site)),
       cluster_name: site.cluster_name,
       cluster_id: site.cluster_id,
-      problem: { ...SPLIT_BRAIN, reason },
+      problem: finding('unreported-primary', { newest, rivals }),
     }));
 }
 
@@ -219,32 +208,13 @@ function ownChecks({ visits, publicHealth }: Examination): readonly Located[] {
 }
 
 function roleChecks({ visits, missing }: Examination): readonly Located[] {
-  const at = (nodes: Visits, code: Code, reason: string, remedy: string) =>
-    nodes.map(({ node }): Located => ({ ...NODES.warn(reason, remedy), code, node }));
+  const at = (nodes: Visits, check: NodeCheck) => nodes.map(({ node }) => ({ ...check, node }));
   const primaries = primariesOf(visits);
-  if (clustersOf(primaries).length > 1)
-    return primaries.map(({ node }) => ({
-      ...SPLIT_BRAIN,
-      node,
-      reason: 'Split brain: several clusters serve as the primary.',
-    }));
+  if (clustersOf(primaries).length > 1) return at(primaries, finding('split-brain'));
   if (missing.length > 0) return [];
   const leaderless = clustersOf(visits).filter((nodes) => !nodes.some(({ report }) => report.active));
-  if (leaderless.length > 0)
-    return at(
-      leaderless.flat(),
-      'no-active-node',
-      'The cluster has no active node.',
-      'Run the doctor again after the election. If this persists, "holdfast status" gives the cause.',
-    );
-  return primaries.length > 0
-    ? []
-    : at(
-        visits,
-        'primary-down',
-        'No cluster serves as the primary.',
-        'Promote a secondary, or rejoin this one to its primary.',
-      );
+  if (leaderless.length > 0) return at(leaderless.flat(), finding('no-active-node'));
+  return primaries.length > 0 ? [] : at(visits, finding('no-primary'));
 }
 
 function settingChecks(visits: Visits): readonly Located[] {
@@ -272,16 +242,10 @@ function disagreements(subject: string, visits: Visits): readonly Located[] {
   );
   const [example] = usual;
   if (example === undefined) return [];
-  const where =
-    usual.length > 1 ? `${example.node} and ${counted(usual.length - 1, 'other node')}` : example.node;
-  const remedy =
-    subject === 'version'
-      ? 'Finish the upgrade, the DR secondary first.'
-      : 'Make the configurations agree, here or on the others. Reload or restart the changed nodes one at a time.';
-  return others.flat().map(({ node, value }) => ({
-    ...SETTINGS.of(subject).warn(`It is ${value} here, but ${example.value} on ${where}.`, remedy),
-    node,
-  }));
+  const majority = { name: subject, usual: example.value, example: example.node, others: usual.length - 1 };
+  return others
+    .flat()
+    .map(({ node, value }) => ({ ...finding('setting-differs', { ...majority, value }), node }));
 }
 
 /** Compares each clock with the median. Only a difference that the duration of the calls cannot explain counts as skew. */
@@ -291,9 +255,9 @@ function clockChecks(visits: Visits): readonly Located[] {
   return visits.flatMap(({ node, aheadMs: [min, max] }): readonly Located[] => {
     const skewMs = Math.max(min - median.aheadMs[1], median.aheadMs[0] - max);
     if (skewMs < SKEW_MS_MAX) return [];
-    const direction = min > median.aheadMs[1] ? 'ahead of' : 'behind';
-    const reason = `The clock is at least ${Math.floor(skewMs / 1000)} s ${direction} that of ${median.node}.`;
-    return [{ ...CLOCKS.warn(reason, 'Synchronize all hosts with the same NTP source.'), node }];
+    return [
+      { ...finding('clock-skewed', { skewMs, isAhead: min > median.aheadMs[1], other: median.node }), node },
+    ];
   });
 }
 
@@ -308,10 +272,7 @@ function untriedRoutes(visits: Visits): readonly Located[] {
           !report.checks.some(({ name, subject }) => name === 'network' && subject === cluster_address),
       )
       .map(({ cluster_address, cluster_name }) => ({
-        ...NETWORK.of(cluster_address).unknown(
-          `The node has not learned this address of ${cluster_name}, so the route was not tried.`,
-          'Check cluster_addr there, and run the doctor again once the clusters are connected.',
-        ),
+        ...finding('route-untried', { address: cluster_address, cluster: cluster_name }),
         node,
       })),
   );
@@ -321,19 +282,10 @@ function untriedRoutes(visits: Visits): readonly Located[] {
 function publicChecks({ visits, publicHealth }: Examination): readonly Located[] {
   if (publicHealth === undefined) return [];
   const node = 'this machine';
-  if ('problem' in publicHealth) {
-    const remedy = 'Check the DNS record, the load balancer and the certificate of public_addr.';
-    return [
-      {
-        ...PUBLIC_ADDRESS.warn(publicHealth.problem.reason, remedy),
-        state: publicHealth.problem.state,
-        node,
-      },
-    ];
-  }
+  if ('problem' in publicHealth)
+    return [{ ...finding('public-address-unread', publicHealth), state: publicHealth.problem.state, node }];
   const primaries = primariesOf(visits);
   if (primaries.length === 0 || primaries.some(({ report }) => report.cluster_id === publicHealth.cluster_id))
     return [];
-  const remedy = 'Correct its DNS record, or the health check of the load balancer.';
-  return [{ ...PUBLIC_ADDRESS.warn('public_addr does not lead to the primary.', remedy), node }];
+  return [{ ...finding('public-address-elsewhere'), node }];
 }

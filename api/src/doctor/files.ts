@@ -3,8 +3,8 @@
  * the files on each node. Pure.
  */
 
-import { FILES } from '../checks.ts';
 import type { Examination } from '../survey/survey.ts';
+import { finding } from './findings.ts';
 import { type FileState, hostOf, type LocatedCheck, type NodeFiles } from './report.ts';
 
 type GeneratedFile = { readonly name: string; readonly state: FileState };
@@ -36,9 +36,7 @@ type Result = LocatedCheck | Gap;
 /** The report's sentence about what this check never compares. */
 export const NEVER_COMPARED = 'Keys and other secrets on the hosts, and the files of HAProxy and Prometheus.';
 
-const PATHS_SHOWN_MAX = 5;
 const HERE = 'this machine';
-const DRY_RUN = 'holdfast operator deploy generate -dry-run deployment.hcl';
 
 /**
  * Returns a warning for each host or file that differs from the generated directory, and a `Gap` for each that could not be
@@ -54,12 +52,12 @@ export function compareFiles({ visits, missing }: Examination, generated: Genera
     if (host === undefined)
       return podSites.includes(report.cluster_name)
         ? [{ node, gap: 'The files of a pod' }]
-        : [warning(node, '', 'The description does not have this host.', 'Add it, or remove the node.')];
+        : [{ ...finding('host-undescribed'), node }];
     if (report.files === undefined)
       return [{ node, gap: 'The files of a node that runs without a configuration file' }];
     const { files } = report;
     return host.files.length === 0
-      ? [warning(node, '', 'No files were generated for this host.', `Run "${DRY_RUN}".`)]
+      ? [{ ...finding('host-without-files'), node }]
       : host.files.flatMap((file) => compareFile(node, file, files));
   });
   // Only a node of the same site can report that a host is not a cluster member.
@@ -67,26 +65,15 @@ export function compareFiles({ visits, missing }: Examination, generated: Genera
     missing.length === 0 || visits.some(({ report }) => report.cluster_name === site);
   const absent = hosts
     .filter((host) => isSiteKnown(host.site) && ![...visits, ...missing].some(isSame(host)))
-    .map(({ node, site }) =>
-      warning(
-        node,
-        '',
-        `The description has this host in ${site}, but no such node was found.`,
-        'Copy its files, run install.sh and "systemctl enable --now holdfast" there, or remove it from the description.',
-      ),
-    );
+    .map(({ node, site }) => ({ ...finding('host-absent', { site }), node }));
   return [...planResults(plan), ...absent, ...ofNodes];
 }
 
 function planResults(plan: Generated['plan']): readonly Result[] {
   if (plan.kind === 'no-secrets')
     return [{ node: HERE, gap: 'Whether the generated files follow the description, which needs secrets/' }];
-  if (plan.kind === 'refused')
-    return [warning(HERE, '', `The files cannot be generated: ${plan.problem}.`, `Run "${DRY_RUN}".`)];
-  const more = plan.paths.length - PATHS_SHOWN_MAX;
-  const paths = plan.paths.slice(0, PATHS_SHOWN_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
-  const remedy = `See the changes with "${DRY_RUN}". Then generate the files, and copy them to the hosts.`;
-  return paths === '' ? [] : [warning(HERE, '', `Generating the files again would change ${paths}.`, remedy)];
+  if (plan.kind === 'refused') return [{ ...finding('description-refused', plan), node: HERE }];
+  return plan.paths.length === 0 ? [] : [{ ...finding('files-outdated', plan), node: HERE }];
 }
 
 /** Reports only the first outstanding step for a file: copy, install or restart. */
@@ -94,28 +81,26 @@ function compareFile(node: string, { name, state }: GeneratedFile, host: NodeFil
   const found = host.files.find((file) => file.name === name);
   if (found === undefined) return [{ node, gap: `${name}, which the node does not report` }];
   const { copied, installed, awaits_restart } = found;
-  const install = `run "sh ${host.directory}/install.sh"`;
-  const fault = (path: string, is: FileState) =>
-    `${path} ${is === 'missing' ? 'is missing' : 'differs from the generated file'}.`;
+  const copy = { name, path: `${host.directory}/${name}`, state: copied, directory: host.directory };
   const gaps: Gap[] = [];
   if (copied === 'unreadable') gaps.push({ node, gap: `${name}, which the server may not read` });
-  else if (copied !== state) {
-    const remedy = `Copy nodes/HOST/* and secrets/nodes/HOST/* to ${host.directory} on the host, and ${install} there.`;
-    return [warning(node, name, fault(`${host.directory}/${name}`, copied), remedy)];
-  }
+  else if (copied !== state) return [{ ...finding('file-not-copied', copy), node }];
   if (installed?.state === 'unreadable')
     return [...gaps, { node, gap: `${installed.path}, which the server may not read` }];
   if (installed?.state === 'missing' && !host.systemd)
     return [...gaps, { node, gap: `${installed.path}, because systemd does not run the server` }];
-  if (installed !== undefined && installed.state !== state) {
-    const remedy = `On the host, ${install}${copied === state ? '' : ' after copying nodes/HOST/*'}.`;
-    return [warning(node, name, fault(installed.path, installed.state), remedy)];
-  }
+  if (installed !== undefined && installed.state !== state)
+    return [
+      {
+        ...finding('file-not-installed', {
+          ...copy,
+          path: installed.path,
+          state: installed.state,
+          isCopied: copied === state,
+        }),
+        node,
+      },
+    ];
   if (!awaits_restart || (installed?.state ?? copied) !== state) return gaps;
-  const reason = `${installed?.path ?? `${host.directory}/${name}`} has changed since the server started.`;
-  return [warning(node, name, reason, 'Run "systemctl restart holdfast", on one node at a time.')];
-}
-
-function warning(node: string, subject: string, reason: string, remedy: string): LocatedCheck {
-  return { ...FILES.of(subject).warn(reason, remedy), node };
+  return [{ ...finding('file-awaits-restart', { name, path: installed?.path ?? copy.path }), node }];
 }

@@ -6,7 +6,7 @@ import { THRESHOLDS } from '../conditions/condition.ts';
 import { commandStep } from '../conditions/shared-advice.ts';
 import { CONDITIONS } from '../conditions/table.ts';
 import type { Check } from '../failover.ts';
-import { checksOf, clusterLabel, type Site, type Survey } from '../survey/survey.ts';
+import { addressOf, checksOf, clusterLabel, type Site, type Survey } from '../survey/survey.ts';
 import { utc } from '../time.ts';
 import type { Finding } from './problem.ts';
 
@@ -23,13 +23,14 @@ export function checkProblems(site: Site, primary: Site | undefined, survey: Sur
     .map(({ name, subject, state, reason, remedy, code: given }) => {
       // A later release may have a condition that this one lacks.
       const code = given && Object.hasOwn(CONDITIONS, given) ? given : 'not-ready';
+      const { next, ofCheck } = CONDITIONS[code];
       return {
-        ...CONDITIONS[code].ofCheck,
+        next,
+        ...ofCheck?.({ address: addressOf(site), remedy }),
         ...(name === 'auto-failover' && isHeld && { next: RESUME }),
         code,
         site,
         text: `${clusterLabel(site)}${subject && ` (${name === 'backup' ? 'backup ' : ''}${subject})`}: ${reason}`,
-        names: { remedy },
         isMinor: state !== 'stop' || site.state !== 'serving',
       };
     });

@@ -1,7 +1,14 @@
 /** Finds the problems of the nodes of one site (cluster), for the status summary. Pure. */
-import { type Step, stepOf, UNNAMED, worded } from '../conditions/condition.ts';
-import { DETACH_COPY, NO_FAILOVER, NO_SERVICE, statusStep } from '../conditions/shared-advice.ts';
-import { CONDITIONS, type Code } from '../conditions/table.ts';
+import { type Step, stepOf } from '../conditions/condition.ts';
+import type { LostQuorum } from '../conditions/nodes.ts';
+import {
+  CHECK_NODES,
+  DETACH_COPY,
+  NO_FAILOVER,
+  NO_SERVICE,
+  statusStep,
+} from '../conditions/shared-advice.ts';
+import { CONDITIONS, type Code, type CodeWithValues, conditionOf } from '../conditions/table.ts';
 import { isUp, NODE_FAULTS, type NodeFault, type NodeHealth } from '../node-health.ts';
 import {
   addressList,
@@ -18,11 +25,13 @@ import {
 } from '../survey/survey.ts';
 import type { Finding } from './problem.ts';
 
+type PlainCode = Exclude<Code, CodeWithValues>;
+
 /**
  * The condition and the symptom for each cause that makes a node unfit to serve. The other causes lie outside the node, and show as
  * a problem of the link or the witness.
  */
-const UNFIT: Readonly<Record<string, readonly [Code, string]>> = {
+const UNFIT: Readonly<Record<string, readonly [PlainCode, string]>> = {
   audit: ['no-audit-device', 'No audit device works'],
   storage: ['writes-refused', 'The storage is full or read-only'],
   disk: ['disk-filling', 'The disk is nearly full'],
@@ -99,7 +108,7 @@ function stateProblems(node: NodeHealth, site: Site): readonly Finding[] {
   const isActive = node.state === 'active';
   const where = placeOf([node], site);
   const isMinor = !(site.state === 'serving' && isActive);
-  const found = (code: Code, text: string): Finding => ({
+  const found = (code: PlainCode, text: string): Finding => ({
     code,
     text,
     site,
@@ -154,7 +163,7 @@ function missingNodes(site: Site): readonly Finding[] {
   const [name, raft] = [clusterLabel(site), raftCheckOf(site)];
   if (missing.length > 0) return missing.map((node) => missingNode(node, site));
   if (raft !== undefined && raft.state !== 'go')
-    return [{ ...CONDITIONS['node-down'].ofCheck, code: 'node-down', site, text: `${name}: ${raft.reason}` }];
+    return [{ code: 'node-down', site, text: `${name}: ${raft.reason}`, next: CHECK_NODES }];
   // A cluster stops announcing a node that has been down for a while.
   if (raft !== undefined || !site.hasAllNodes || site.nodes.length !== 2 || !site.nodes[0]?.raft) return [];
   const next = statusStep(`Ask ${name} which node is missing.`);
@@ -164,7 +173,12 @@ function missingNodes(site: Site): readonly Finding[] {
 function missingNode(node: NodeHealth, site: Site): Finding {
   const subject = `The node ${node.api_address} of ${clusterLabel(site)}`;
   const at = { site, nodes: [node], target: node, risk: CONDITIONS['node-down'].risk, isMinor: true };
-  if (node.state === 'down') return { ...at, code: 'node-down', text: `${subject} does not respond.` };
+  if (node.state === 'down')
+    return {
+      ...at,
+      ...conditionOf('node-down', { node: node.api_address }),
+      text: `${subject} does not respond.`,
+    };
   if (node.state === 'sealed')
     return { ...at, code: 'sealed', text: `${subject} is sealed.`, next: unsealStep(node) };
   const text = `${subject} runs, but takes no part in its cluster.`;
@@ -193,7 +207,7 @@ function unsealStep({ seal_state, api_address }: NodeHealth, caution = ''): Step
     },
   };
   const step = { ...withShares, ...(seal_state && special[seal_state]) };
-  return { ...step, text: (names) => worded(step.text, names) + caution };
+  return { ...step, text: step.text + caution };
 }
 
 /** Returns the problem of a site where some nodes respond, but none is active or standby. */
@@ -205,10 +219,9 @@ function stoppedSite(site: Site, survey: Survey, isOutage: boolean): Finding {
     : 'This node serves nothing. The state of the other nodes is unknown.';
   const at = { site, risk, isMinor: !(site.hasAllNodes && isOutage) };
   if (lacksQuorum(site)) {
-    const down = nodesInState(site, 'down');
-    const voters = down.length > 0 ? `the servers on ${addressList(down)}` : UNNAMED.voters;
-    const failover = isOutage ? failoverAdvice(site, survey) : '';
-    return { ...at, code: 'quorum', text: `${name} has no Raft quorum.`, names: { voters, failover } };
+    const down = nodesInState(site, 'down').map(({ api_address }) => api_address);
+    const secondary = isOutage ? secondaryOf(site, survey) : 'none';
+    return { ...at, ...conditionOf('quorum', { down, secondary }), text: `${name} has no Raft quorum.` };
   }
   const [sealed] = nodesInState(site, 'sealed');
   if (sealed !== undefined) {
@@ -229,14 +242,13 @@ function stoppedSite(site: Site, survey: Survey, isOutage: boolean): Finding {
   return { ...at, code: 'no-active-node', text: `${name} ${why}.`, target };
 }
 
-/** Returns a sentence that advises a failover. Empty unless a running DR secondary may follow `site` and fails no readiness check. */
-function failoverAdvice(site: Site, { sites }: Survey): string {
+/** Returns what is known of the running DR secondaries that may follow `site`, and fail no readiness check. */
+function secondaryOf(site: Site, { sites }: Survey): LostQuorum['secondary'] {
   const candidates = sites.filter((other) => {
     const primaryId = other.status?.serving?.cluster_id;
     const followsAnother = primaryId && sites.some((one) => one !== site && one.cluster_id === primaryId);
     return other.state === 'standby' && isRunning(other) && !followsAnother && !failedCheckOf(other);
   });
-  if (candidates.length === 0) return '';
-  const isUnread = candidates.every(({ status }) => status === undefined);
-  return `If they will not return soon, ${isUnread ? 'check that the DR secondary can take over, then ' : ''}stop the survivor and fail over. `;
+  if (candidates.length === 0) return 'none';
+  return candidates.every(({ status }) => status === undefined) ? 'unread' : 'ready';
 }

@@ -4,7 +4,7 @@
  * Invariant: a failover is advised only if no other cluster that may be the primary responds, and the DR secondary has itself
  * reported that it can take over and will not do so automatically.
  */
-import { stepOf, worded } from '../conditions/condition.ts';
+import { type Advice, stepOf } from '../conditions/condition.ts';
 import {
   commandStep,
   MAYBE_NO_SERVICE,
@@ -12,13 +12,13 @@ import {
   PRIMARY_LEFT,
   statusStep,
 } from '../conditions/shared-advice.ts';
-import { CONDITIONS } from '../conditions/table.ts';
+import { conditionOf } from '../conditions/table.ts';
 import { checksOf, clusterLabel, failedCheckOf, responds, type Site, type Survey } from '../survey/survey.ts';
 import { utcOf } from '../time.ts';
 import { bestFailoverTarget } from '../who-serves.ts';
 import type { Finding } from './problem.ts';
 
-type Outage = Pick<Finding, 'text' | 'risk' | 'next' | 'args'>;
+type Outage = Pick<Finding, 'text' | 'risk' | 'args'> & Pick<Advice, 'next'>;
 
 /** The time allowed for a promotion and the election before it. */
 const TAKEOVER_SECONDS_MAX = 30;
@@ -46,7 +46,7 @@ export function outageProblems({ sites }: Survey): readonly Finding[] {
   const lapsed = suspect('out-of-service');
   if (lapsed) return [lapsedLease(lapsed)];
   if (suspects.some(responds) || sites.length === 0) return [];
-  const down = { code: 'primary-down', site: best, names: { primary } } as const;
+  const down = { code: 'primary-down', site: best } as const;
   if (suspect('sealed')) return [{ ...down, text: `${primary} is sealed.`, next: `Unseal ${primary}.` }];
   if (best === undefined) {
     const text = `${primary} does not respond, and no DR secondary is known to be ready.`;
@@ -82,9 +82,8 @@ function pending(site: Site, primary: string): Finding {
   const silence = Math.round(site.status?.seconds_since_contact ?? 0);
   const wait = `Wait: ${clusterLabel(site)} takes over by itself after ${delay} s of silence. Then check again.`;
   return {
-    code: 'failover-pending',
+    ...conditionOf('failover-pending', { secondary: clusterLabel(site), primary }),
     site,
-    names: { primary },
     text: `${primary} is not seen to serve, and automatic failover is armed. The last contact was ${silence} s ago.`,
     risk: `${MAYBE_NO_SERVICE} ${lossOf(site)}`,
     ...(silence <= delay + ttl + TAKEOVER_SECONDS_MAX && { next: statusStep(wait) }),
@@ -136,10 +135,11 @@ function takeOver(site: Site, primary: string, secondaries: readonly Site[]): Ou
   return {
     text: auto ? `${text} Automatic failover is not armed: ${auto.reason}.` : text,
     risk: `${NO_SERVICE} ${lossOf(site)}`,
-    next: commandStep('failover', (names) =>
+    next: commandStep(
+      'failover',
       isDemoted(site)
         ? `Unless a switchover is still running, promote ${name}.`
-        : compare + worded(stepOf(CONDITIONS['primary-down']).text, names),
+        : compare + stepOf(conditionOf('primary-down', { primary })).text,
     ),
     args: auto?.witness?.state === 'unreachable' ? ['-without-witness'] : [],
   };

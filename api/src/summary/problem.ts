@@ -2,26 +2,20 @@
  * Builds the problems of the status summary. A condition is a kind of problem with its general advice, a `Finding` is one instance
  * of it at a site (cluster), and a `Problem` is the text and next step that users see. Pure.
  */
-import {
-  type Advice,
-  alertsOf,
-  KINDS,
-  type Names,
-  type Scope,
-  stepOf,
-  UNNAMED,
-  worded,
-} from '../conditions/condition.ts';
-import { CONDITIONS, type Code } from '../conditions/table.ts';
+import { type Advice, alertsOf, KINDS, type Scope, stepOf } from '../conditions/condition.ts';
+import { CONDITIONS, type Code, type CodeWithValues } from '../conditions/table.ts';
 import { manualPath, type RunbookSection, runbookPath } from '../manual.ts';
 import type { NodeHealth } from '../node-health.ts';
 import { bySeverity, IN_STATUS, worstOf } from '../severity.ts';
 import { shellWord } from '../shell-word.ts';
-import { addressList, addressOf, clusterLabel, isRunning, type Site, type Survey } from '../survey/survey.ts';
+import { addressOf, isRunning, type Site, type Survey } from '../survey/survey.ts';
+
+/** The general step of a condition with values names none of them, so its finding has the step from `conditionOf`, or its own. */
+export type Found = Partial<Advice> &
+  ({ readonly code: Exclude<Code, CodeWithValues> } | ({ readonly code: Code } & Pick<Advice, 'next'>));
 
 /** A finding has the advice of its condition, except for the fields that it sets itself. */
-export type Finding = Partial<Advice> & {
-  readonly code: Code;
+export type Finding = Found & {
   /** What was found. */
   readonly text: string;
   /** The site at which the problem appears and its alert fires. */
@@ -29,8 +23,6 @@ export type Finding = Partial<Advice> & {
   readonly nodes?: readonly NodeHealth[];
   /** Where the next step is taken, if not at `site`. */
   readonly target?: Site | NodeHealth | undefined;
-  /** The names that do not follow from `site`, `nodes` and `target`. */
-  readonly names?: Partial<Names>;
   /** More arguments for the command of the next step. */
   readonly args?: readonly string[];
   /** No client is affected. */
@@ -130,26 +122,19 @@ function severityOf(finding: Finding): Advice['severity'] {
 }
 
 function problemOf(finding: Finding, asked: string, manualHost: string): Omit<Problem, 'severity'> {
-  const { code, text, site, nodes = [], target = site } = finding;
+  const { code, text, site, target = site } = finding;
   const { kind, risk, section, alert, next } = adviceOf(finding);
   const { text: step, command, args = [], page } = stepOf({ next });
   const address = target && 'nodes' in target ? addressOf(target) : (target?.api_address ?? asked);
   const isAsked = target && 'nodes' in target ? target.isAsked : address === asked;
-  const names = {
-    ...UNNAMED,
-    site: site ? clusterLabel(site) : '',
-    nodes: addressList(nodes),
-    address,
-    ...finding.names,
-  };
   const entry = alert ?? (section ? undefined : `Holdfast${alertsOf(CONDITIONS[code])[0]?.name}`);
   return {
     code,
     kind,
     text,
-    risk: worded(risk, names),
+    risk,
     next: {
-      text: worded(step, names),
+      text: step,
       ...(command && { command: commandAt(address, command, ...args, ...(finding.args ?? [])) }),
       ...(page && { page: { label: page[0], path: page[1], address: isAsked ? '' : address } }),
     },

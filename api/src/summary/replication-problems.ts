@@ -1,6 +1,6 @@
 /** Finds replication problems between the clusters while one of them serves, including the work that a failover leaves. Pure. */
 import { commandStep, SECONDARY_LEFT, statusStep } from '../conditions/shared-advice.ts';
-import { CONDITIONS } from '../conditions/table.ts';
+import { CONDITIONS, conditionOf } from '../conditions/table.ts';
 import {
   addressList,
   awaitsFormerPrimary,
@@ -15,7 +15,7 @@ import {
   type Survey,
 } from '../survey/survey.ts';
 import { utcOf } from '../time.ts';
-import type { Finding } from './problem.ts';
+import type { Finding, Found } from './problem.ts';
 
 export function replicationProblems(primary: Site, { sites, lost }: Survey): readonly Finding[] {
   const others = sites.filter((site) => site !== primary && isMember(site, primary) && !isFencedCopy(site));
@@ -66,14 +66,14 @@ function peerProblem(site: Site, primary: Site): Finding | undefined {
     const text = `${names.primary} and ${names.peer} both accept writes (split brain).`;
     const isOlder = site.epoch > 0 && site.epoch < primary.epoch;
     const next = statusStep(`Ask ${names.peer} for its epoch. Unless one is newer, choose which to demote.`);
-    return { code: 'split-brain', site, text, ...(!isOlder && { next }) };
+    return { ...conditionOf('split-brain', { former: names.peer }), site, text, ...(!isOlder && { next }) };
   }
   if (site.state === 'replaced' || site.state === 'out-of-service' || site.status?.role === 'idle')
     return rejoinProblem(site, primary);
   if (site.state === 'left') {
     const code = primary.status?.protection?.protected ? 'link-down' : 'unprotected';
     const text = `${names.peer} has left this replication set, and accepts writes of its own.`;
-    return { code, site: primary, names, text, next: SECONDARY_LEFT };
+    return { code, site: primary, text, next: SECONDARY_LEFT(names) };
   }
   if (site.state === 'standby') return site.status?.source ? undefined : linkProblem(site, primary);
   if (responds(site)) return undefined;
@@ -81,14 +81,13 @@ function peerProblem(site: Site, primary: Site): Finding | undefined {
   // A secondary that has enrolled since the failover is not the former primary.
   if (!awaitsFormerPrimary(primary) || (linksTo(site, primary).length > 0 && !isAutomatic))
     return {
-      code: 'secondary-down',
+      ...conditionOf('secondary-down', names),
       site,
-      names,
       text: `${names.peer} is down or cut off, so it cannot take over.`,
     };
   const time = utcOf(primary.status?.last_promotion?.time ?? '');
   const text = `${names.primary} took over ${isAutomatic ? 'automatically ' : ''}at ${time}, and ${names.peer} is not back.`;
-  return { code: isAutomatic ? 'auto-failover' : 'old-primary-away', site: primary, names, text };
+  return { ...conditionOf(isAutomatic ? 'auto-failover' : 'old-primary-away', names), site: primary, text };
 }
 
 function tookOverAutomatically({ status, epoch }: Site): boolean {
@@ -102,7 +101,7 @@ function rejoinProblem(site: Site, primary: Site): Finding {
     : tookOverAutomatically(primary);
   const names = namesOf(site, primary);
   const text = `${names.peer} serves no clients, and does not follow ${names.primary} yet. ${reason}`.trim();
-  const fenced = { code: 'fenced', site, names, text } as const;
+  const fenced = { ...conditionOf('fenced', names), site, text };
   if (isAutomatic)
     return { ...fenced, next: statusStep('Wait: it rejoins by itself. Its own status says if that fails.') };
   // A fenced cluster has been contacted by its successor, so the link has worked.
@@ -158,7 +157,11 @@ function protectionProblems(site: Site): readonly Finding[] {
 function lostProblems(site: Site, { sets, revived = 0 }: LostWork): readonly Finding[] {
   const failoverSets = sets.filter(({ isOfRestore }) => !isOfRestore);
   /** Returns a finding for each set in which `countOf` finds writes. */
-  const inSets = (what: string, countOf: (set: StrandedWork) => number, advice: Omit<Finding, 'text'>) =>
+  const inSets = (
+    what: string,
+    countOf: (set: StrandedWork) => number,
+    advice: Found & Pick<Finding, 'args'>,
+  ) =>
     failoverSets.filter(countOf).map((set) => ({
       ...advice,
       site,

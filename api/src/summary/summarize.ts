@@ -56,7 +56,9 @@ const ROLES: Readonly<Record<Site['state'], string>> = {
 };
 
 const USE_TOKEN = { next: 'Check again with a valid on-call token.', section: 'the-on-call-token' } as const;
-const ASK_SITE = { next: statusStep(({ site }) => `Ask ${site} itself, with the on-call token.`) };
+const askSite = (site: Site) => ({
+  next: statusStep(`Ask ${clusterLabel(site)} itself, with the on-call token.`),
+});
 const CHECK_NODES = {
   next: commandStep('doctor', 'Check again in a few seconds. If this lasts, check each node.'),
 };
@@ -186,7 +188,7 @@ function gapsOf(survey: Survey, sites: readonly Site[], primary: Site | undefine
   if (survey.isDenied) return [gap(`${all}: the token is missing, expired or not valid here.`, USE_TOKEN)];
   if (!sites.some(({ status }) => status)) {
     const other = sites.find((site) => isRunning(site) && !site.isAsked);
-    return [gap(`${all}: ${survey.asked.api_address} gave no status.`, other ? ASK_SITE : {}, other)];
+    return [gap(`${all}: ${survey.asked.api_address} gave no status.`, other ? askSite(other) : {}, other)];
   }
   const isWarm = sites.some(({ status }) => status?.source);
   const gaps = sites
@@ -230,7 +232,7 @@ function siteGap(site: Site, { readsOtherSites }: Survey): Gap | undefined {
     const seesNodes = site.hasAllNodes && isRunning(site);
     const what = site.state === 'serving' ? 'backups and lost writes' : 'readiness checks';
     const text = `The ${what} of ${name}${seesNodes ? '' : ', and its nodes'}: see its own status.`;
-    return readsOtherSites || !seesNodes ? gap(text, ASK_SITE, site) : { text };
+    return readsOtherSites || !seesNodes ? gap(text, askSite(site), site) : { text };
   }
   if (site.status.verdict === undefined)
     return gap(`The readiness of ${name}: it reports none.`, CHECK_NODES, site);

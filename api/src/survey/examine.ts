@@ -2,6 +2,7 @@
  * The last stage of a walk for the doctor: collects a report from every node. A status leaves out a node whose API address it would
  * have to guess, or that only another site's link confirms. A report names those too, so the walk follows the reports.
  */
+import { finding } from '../doctor/findings.ts';
 import { authorityOf, type NodeAddresses, type NodeReport, onHostOf } from '../doctor/report.ts';
 import type { Cluster } from '../failover.ts';
 import type { NodeHealth } from '../node-health.ts';
@@ -9,7 +10,6 @@ import type { Examination, Site, Visit } from './survey.ts';
 import {
   type Obstacle,
   OTHER_CLUSTER,
-  obstacle,
   type Tokens,
   tokenFor,
   UNCONFIRMED,
@@ -35,11 +35,6 @@ type Target = Cluster & { readonly isConfirmed: boolean };
  * primary, to the nodes of another.
  */
 const ROUNDS_MAX = 8;
-
-const OTHER_NODE = obstacle(
-  'Another node responds in its place, so the address may be that of a load balancer.',
-  'Pass its own API address with -nodes.',
-);
 
 /** Collects the reports of all nodes that it can reach. `sites` says which clusters have left the replication set. */
 export async function examineNodes(
@@ -103,7 +98,7 @@ export async function examineNodes(
       node: authorityOf(api_address),
       cluster_name,
       cluster_id,
-      ...(obstacles.get(api_address) ?? OTHER_NODE),
+      ...(obstacles.get(api_address) ?? { problem: finding('other-node') }),
     })),
     publicHealth,
   };

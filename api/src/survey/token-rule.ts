@@ -1,5 +1,5 @@
 /** Decides whether a token may go to a node other than the one that the operator asked. Every survey of a deployment obeys it. */
-import { NODES } from '../checks.ts';
+import { finding } from '../doctor/findings.ts';
 import type { NodeCheck } from '../doctor/report.ts';
 import type { NodeHealth } from '../node-health.ts';
 
@@ -28,30 +28,9 @@ export type Recipient = {
   health(): Promise<NodeHealth | Obstacle>;
 };
 
-/** The remedy for a node whose API address could not be found. */
-const PASS_NODES = 'Pass its API address with -nodes, or run the doctor on that node.';
-
-const LEFT = obstacle('The node is outside this replication set, so no token was sent.', 'Read its status.');
-export const UNCONFIRMED = obstacle(
-  'No replication link has confirmed this address, so no token was sent.',
-  `Start and unseal that cluster. ${PASS_NODES}`,
-);
-export const UNVERIFIED = obstacle(
-  'The address cannot be verified without TLS, or with -tls-skip-verify, so no token was sent.',
-  `Use TLS and -ca-cert. ${PASS_NODES}`,
-);
-const SEALED = obstacle(
-  'The node is sealed, or has not joined its cluster.',
-  'Unseal it. With an auto seal, "holdfast status" there gives the cause.',
-);
-export const OTHER_CLUSTER = obstacle(
-  'The address leads to no cluster of this deployment, so no token was sent.',
-  'Correct api_addr of the node, or its DNS record.',
-);
-const LOCAL_TOKEN = obstacle(
-  'Your token is not valid on this cluster, so it was not sent there.',
-  'Use the on-call token, or add -on-call-token.',
-);
+export const UNCONFIRMED: Obstacle = { problem: finding('unconfirmed') };
+export const UNVERIFIED: Obstacle = { problem: finding('unverified') };
+export const OTHER_CLUSTER: Obstacle = { problem: finding('other-cluster') };
 
 /** Whether every cluster of the replication set accepts a token. Only an orphan batch token is valid on a DR secondary. */
 export function isPortable(token: { readonly type: string; readonly orphan: boolean } | undefined): boolean {
@@ -60,17 +39,17 @@ export function isPortable(token: { readonly type: string; readonly orphan: bool
 
 /** Returns the token that `recipient` may get, or why it gets none. */
 export async function tokenFor(recipient: Recipient, tokens: Tokens): Promise<string | Obstacle> {
-  if (recipient.hasLeft) return LEFT;
+  if (recipient.hasLeft) return { problem: finding('left') };
   if (!recipient.isConfirmed) return UNCONFIRMED;
   if (!recipient.isVerified) return UNVERIFIED;
   const health = await recipient.health();
   if ('problem' in health) return health;
-  if (health.state === 'sealed' || health.state === 'not-joined') return SEALED;
+  if (health.state === 'sealed' || health.state === 'not-joined') return { problem: finding('sealed') };
   const { cluster_id: id } = health;
   if (id === undefined || !recipient.clusterIds.includes(id)) return OTHER_CLUSTER;
-  return (tokens.isPortable || id === tokens.issuer ? tokens.own : tokens.onCall) || LOCAL_TOKEN;
-}
-
-export function obstacle(reason: string, remedy: string): Obstacle {
-  return { problem: NODES.unknown(reason, remedy) };
+  return (
+    (tokens.isPortable || id === tokens.issuer ? tokens.own : tokens.onCall) || {
+      problem: finding('local-token'),
+    }
+  );
 }

@@ -3,10 +3,18 @@
  * longer is. The warnings name no path and no address, because readiness needs no token.
  */
 
-import type { NodeAccess, RecoveryWindow, WindowLossCause, WindowWarning } from '@holdfast/api/backup';
+import {
+  type NodeAccess,
+  type RecoveryWindow,
+  SHARE_DESTINATION,
+  type WindowLossCause,
+  type WindowWarning,
+} from '@holdfast/api/backup';
 import { BACKUP } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { rfc3339 } from '../base/time.ts';
+import { windowExtent } from '../replication/operations/findings/failover.ts';
+import { finding } from '../replication/operations/findings/table.ts';
 import { formatSpan, type Span } from './catalog.ts';
 import { formatMoment } from './moment.ts';
 import type { Loss } from './window.ts';
@@ -19,9 +27,6 @@ export type WindowState = {
   /** On a new server, the current key shares can open the backups from this time on. */
   readonly keysFrom: number;
 };
-
-export const SHARE_DESTINATION =
-  'Use a bucket or a shared directory, and give every node of every cluster access to it.';
 
 const UNKNOWN_GAUGE = -1;
 
@@ -75,15 +80,10 @@ export function windowReport({ spans, losses, nodes, keysFrom }: WindowState): R
 
 /** The readiness of one backup. `problem` is '' unless the backup itself fails. */
 export function windowCheck(name: string, window: RecoveryWindow, problem: string): Check {
-  const { from, nodes, warnings } = window;
-  const extent = from === '' || from === 'unknown' ? [] : [`The recovery window begins at ${from}.`];
-  const failure = { message: problem, remedy: 'Run "holdfast operator dr backup status".' };
-  const all = problem === '' ? warnings : [failure, ...warnings];
-  if (all.length > 0) {
-    const reason = [...all.map(({ message }) => message), ...extent].join(' ');
-    return BACKUP.of(name).warn(reason, all.map(({ remedy }) => remedy).join(' '));
-  }
-  const silent = nodes.filter(({ access }) => access === 'unknown').length;
+  if (problem !== '' || window.warnings.length > 0)
+    return finding('backup-at-risk', { name, window, problem });
+  const extent = windowExtent(window);
+  const silent = window.nodes.filter(({ access }) => access === 'unknown').length;
   const reason = [
     extent.length > 0 ? 'The backup is complete at the destination.' : 'This node finds the backup files.',
     ...extent,

@@ -213,7 +213,7 @@ test('the doctor checks every node of both sites', async (t) => {
     const reach: Pick<Examiner, 'health' | 'report'> = {
       health: async (address) =>
         faults[nodeAt(address).name]?.isDown
-          ? { problem: NODES.unknown('down', 'Start it.') }
+          ? { problem: NODES.unknown(() => ({ reason: 'down', remedy: 'Start it.' }))() }
           : healthOf(address),
       async report(address, sent) {
         const node = nodeAt(address);

@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LINK, WRITES } from '@holdfast/api/checks';
-import { stepOf, UNNAMED, worded } from '@holdfast/api/conditions/condition';
-import { CONDITIONS } from '@holdfast/api/conditions/table';
+import { stepOf } from '@holdfast/api/conditions/condition';
+import { CONDITIONS, type Code, type CodeWithValues, conditionOf } from '@holdfast/api/conditions/table';
 import { summarize } from '@holdfast/api/summary/summarize';
 import { check, type Node, of, type Status, site } from '@holdfast/api/summary/testing/sites';
 import type { Site, Survey } from '@holdfast/api/survey/survey';
@@ -36,7 +36,17 @@ type State = Readonly<Record<Name, keyof typeof NODES>> & {
 /** Samples are 15 s apart. Each incident begins after a minute, and lasts longer than the slowest page. */
 const [BEFORE, DURING] = [4, 48];
 
-const ANY_NAMES = { ...UNNAMED, ...Object.fromEntries(Object.keys(UNNAMED).map((name) => [name, '.*'])) };
+/** Values for every condition, each of which matches any text. */
+const ANY = { former: '.*', primary: '.*', secondary: '.*', peer: '.*', peerNodes: '.*', node: '.*' };
+
+/** Returns a pattern for the next step of a condition, whatever its values. */
+function stepPattern(code: Code): string {
+  if (code === 'quorum')
+    return stepOf(CONDITIONS.quorum).text.replace('the missing voters', '.*').replace('Only if', '.*Only if');
+  // `adviceOf` marks the conditions with values.
+  const advice = 'adviceOf' in CONDITIONS[code] ? conditionOf(code as CodeWithValues, ANY) : CONDITIONS[code];
+  return stepOf(advice).text.replace(' (.*)', '.*');
+}
 
 function* states(): Generator<State> {
   const shapes = Object.keys(NODES).slice(1) as State['a'][];
@@ -232,10 +242,7 @@ test('each incident pages once, and the status and the Web UI name its condition
     assert.ok(inCli && inUi, name);
     assert.deepEqual([inUi.code, inUi.next], [inCli.code, inCli.next], name);
     const own = rules.filter(({ code }) => code === inCli.code);
-    const step = new RegExp(
-      `^${worded(stepOf(CONDITIONS[inCli.code]).text, ANY_NAMES).replace(' (.*)', '.*')}$`,
-      'i',
-    );
+    const step = new RegExp(`^${stepPattern(inCli.code)}$`, 'i');
     for (const text of [
       inCli.next.text,
       ...own.map(({ nextStep, caution = '' }) => nextStep.replace(caution, '').trim()),

@@ -1,7 +1,7 @@
 /** Builds the facts of a deployment whose primary is `a`, and whose DR secondary is `b`. */
 
 import type { BackupRow } from '../../backup.ts';
-import { LINK } from '../../checks.ts';
+import { LINK, type Words } from '../../checks.ts';
 import type { AnyStatus } from '../../dr-status.ts';
 import type { Check, CheckState } from '../../failover.ts';
 import type { NodeHealth } from '../../node-health.ts';
@@ -47,10 +47,12 @@ export const PROMOTED: Status = {
   lost_writes: { state: 'unknown' },
 };
 export const check = (
-  one: Record<CheckState, (reason: string, remedy: string) => Check>,
+  one: { go(reason: string): Check } & Record<'warn' | 'stop', (wordsOf: () => Words) => () => Check>,
   state: CheckState = 'warn',
 ): Status => ({
-  verdict: { checks: [one[state]('Why.', 'Remedy.')] },
+  verdict: {
+    checks: [state === 'go' ? one.go('Why.') : one[state](() => ({ reason: 'Why.', remedy: 'Remedy.' }))()],
+  },
 });
 export const CUT = check(LINK);
 export const ARMED: Status = { ...CUT, auto_failover: { mode: 'on', armed: true, delay: 30 } };

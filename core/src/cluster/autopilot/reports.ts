@@ -1,8 +1,9 @@
 /** The health of a Raft cluster as metrics, log lines and a readiness check. */
-import { RAFT } from '@holdfast/api/checks';
+import { passed } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { RAFT_PROBLEMS } from '@holdfast/api/raft-state';
 import type { Log, Metrics } from '../../base/env.ts';
+import { finding } from '../../replication/operations/findings/table.ts';
 import { failureTolerance, isHealthy, type ServerHealth } from './health.ts';
 
 /**
@@ -66,16 +67,10 @@ export function logHealthChanges(
 
 /** The readiness check of the Raft cluster. It never fails, because a cluster that has a quorum can serve and take over. */
 export function raftCheck(servers: readonly ServerHealth[] | undefined): Check {
-  const inspect = 'Run "holdfast operator raft autopilot state" on this cluster';
-  if (servers === undefined) return RAFT.warn('The health of the Raft nodes is unknown.', `${inspect}.`);
+  if (servers === undefined) return finding('raft-unknown');
   const tolerance = failureTolerance(servers);
-  const problems = servers.flatMap(({ id, problem }) =>
-    problem ? [`Node ${id} ${RAFT_PROBLEMS[problem]}.`] : [],
-  );
-  const reason = [...problems, `The Raft failure tolerance is ${tolerance}.`].join(' ');
-  if (problems.length > 0) return RAFT.warn(reason, `${inspect}, then repair or remove the node.`);
-  if (tolerance > 0 || servers.length === 1) return RAFT.go(reason);
-  if (servers.some(({ voter, hasOldVoters }) => voter && hasOldVoters))
-    return RAFT.warn(reason, 'Wait until every voter has stored the last change of the voters.');
-  return RAFT.warn(reason, 'Run at least three voters.');
+  if (servers.some(({ problem }) => problem)) return finding('raft-nodes-unhealthy', { servers, tolerance });
+  const isChanging = servers.some(({ voter, hasOldVoters }) => voter && hasOldVoters);
+  const intolerant = finding('raft-intolerant', { tolerance, isChanging });
+  return tolerance > 0 || servers.length === 1 ? passed(intolerant) : intolerant;
 }

@@ -1,6 +1,6 @@
 /** Lists of check results and operation steps. A finding is one result, with its state, its reason and its remedy. */
 import './dr.css';
-import { stepOf } from '@holdfast/api/conditions/condition';
+import { ANY_CHECK, stepOf } from '@holdfast/api/conditions/condition';
 import { CONDITIONS, type Code } from '@holdfast/api/conditions/table';
 import type { Check, CheckName, Step } from '@holdfast/api/failover';
 import type { PerformanceCheckName } from '@holdfast/api/performance-readiness';
@@ -62,7 +62,8 @@ export function Findings({ findings }: { readonly findings: readonly Finding[] }
  */
 function Links({ code }: { readonly code: Code }) {
   const condition = CONDITIONS[code];
-  const [label, path] = stepOf({ ...condition, ...condition.ofCheck }).page ?? stepOf(condition).page ?? [];
+  const [label, path] =
+    stepOf({ ...condition, ...condition.ofCheck?.(ANY_CHECK) }).page ?? stepOf(condition).page ?? [];
   const isHere = useLocation()[0] === `/${path}`;
   if (label && path && !isHere) return <StepLink page={{ label, path, address: '' }} />;
   return condition.section && <ManualLink runbook={condition.section} />;

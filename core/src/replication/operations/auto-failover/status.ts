@@ -9,16 +9,11 @@ import type { Check } from '@holdfast/api/failover';
 import type { Role } from '../../dr/role.ts';
 import type { FailoverView, WitnessView } from '../../dr/witness/view.ts';
 import { reasonOf, timeOrNull } from '../../skeleton/words.ts';
+import { finding } from '../findings/table.ts';
 import type { GaugeValues } from '../gauges.ts';
 import type { FailoverRecords } from './records.ts';
 
 const OBSERVING = 'the mode is "observe": a failover would only be recorded';
-const REPAIR = 'Repair the witness, the route to it, or the "witness" block.';
-const RECREATE = {
-  on: 'Run "holdfast operator dr auto-failover configure -mode=on" on the primary, while its secondaries are connected.',
-  observe:
-    'Run "holdfast operator dr auto-failover configure -mode=observe" on the primary, while its secondaries are connected.',
-} as const;
 
 export function autoFailoverStatusOf(
   view: FailoverView,
@@ -51,27 +46,22 @@ export function autoFailoverStatusOf(
 export function autoFailoverChecks(view: FailoverView, role: Role): readonly Check[] {
   const { settings, secondaryWitnessError } = view;
   if (settings.mode === 'off') return [];
-  const ofSecondary = `The secondary cannot use the witness: ${secondaryWitnessError}.`;
   return [
     witnessCheck(view),
-    ...(secondaryWitnessError === undefined
-      ? []
-      : [WITNESS.of(settings.secondary).warn(ofSecondary, remedyOf(view))]),
+    ...(secondaryWitnessError === undefined ? [] : [finding('witness-unusable-on-secondary', view)]),
     ...(isOfPair(view, role) ? [armedCheck(view)] : []),
   ];
 }
 
 /** The readiness check of whether this node can use the witness. */
-export function witnessCheck(view: FailoverView): Check {
+export function witnessCheck(view: FailoverView): Check<'witness'> {
   const { witness } = view;
-  if (witness === undefined)
-    return WITNESS.warn('This node has no witness.', 'Add the "witness" block, and restart the node.');
-  const name = `${witness.type} witness at ${witness.location}`;
-  if (witness.state === 'unknown') return WITNESS.warn(`The ${name} has not responded yet.`, REPAIR);
+  if (witness === undefined) return finding('no-witness');
+  if (witness.state === 'unknown') return finding('witness-silent', witness);
   const problem = problemOf(view, witness);
   return problem === undefined
-    ? WITNESS.go(`The ${name} is reachable.`)
-    : WITNESS.warn(`The ${name} cannot be used: ${problem}.`, remedyOf(view));
+    ? WITNESS.go(`The ${witness.type} witness at ${witness.location} is reachable.`)
+    : finding('witness-unusable', { view, witness, problem });
 }
 
 export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues {
@@ -82,18 +72,11 @@ export function autoFailoverGauges(view: FailoverView, role: Role): GaugeValues 
   };
 }
 
-function remedyOf({ witness, settings: { mode } }: FailoverView): string {
-  if (witness?.state !== 'missing' || mode === 'off') return REPAIR;
-  return `${RECREATE[mode]} Every cluster must use the same witness.`;
-}
-
-function armedCheck({ armed, reason, settings, isDesignated }: FailoverView): Check {
-  if (!armed)
-    return AUTO_FAILOVER.warn(
-      `Automatic failover is not armed: ${reason}.`,
-      `Until the pair is armed, a failover may need an operator.${isDesignated ? '' : ' The status of the secondary says whether it would take over.'}`,
-    );
-  return AUTO_FAILOVER.go(`Automatic failover is ${settings.mode === 'on' ? 'armed' : 'only observing'}.`);
+function armedCheck(view: FailoverView): Check {
+  if (!view.armed) return finding('not-armed', view);
+  return AUTO_FAILOVER.go(
+    `Automatic failover is ${view.settings.mode === 'on' ? 'armed' : 'only observing'}.`,
+  );
 }
 
 function isOfPair({ isDesignated }: FailoverView, role: Role): boolean {

@@ -92,7 +92,7 @@ export async function doctor(
   const apiAddress =
     options.primaryApiAddr.trim() || (token ? addressOfJwt(token) : (known?.link.primaryApiAddress ?? ''));
   const given = options.primaryClusterAddr.trim() || known?.link.primaryAddress;
-  const witness = mode === 'dr' ? await witnessRows(dr, dr.state.signal()) : [];
+  const witness = mode === 'dr' ? await witnessRows(dr) : [];
   const links = mode === 'dr' ? drLinks(dr) : performanceLinks(parts.performance);
   if (apiAddress === '' && given === undefined && token === undefined) {
     if (witness.length === 0) throw new Refusal(400, NO_TARGET, { code: 'no-target' });
@@ -159,14 +159,21 @@ export async function doctor(
 }
 
 /** Checks the witness, by reading this replication set's record now. A failure is only a warning while automatic failover is off. */
-export async function witnessRows(dr: Dr, signal: Signal): Promise<readonly Row[]> {
+export async function examineWitness(dr: Dr, signal: Signal) {
   const witness = await dr.witness.checkWitness(signal);
   const view = { ...dr.witness.view(), witness };
   const isInUse = view.settings.mode !== 'off';
-  if (witness === undefined && !isInUse) return [];
-  const { state, reason, remedy } = witnessCheck(view);
-  const finding = state !== 'go' && isInUse ? stop(reason, remedy) : { state, reason, remedy };
-  return [{ port: 'witness', hop: 'record', target: witness?.location ?? '', ...finding }];
+  if (witness === undefined && !isInUse) return undefined;
+  const check = witnessCheck(view);
+  const state = check.state !== 'go' && isInUse ? 'stop' : check.state;
+  return { check: { ...check, state }, location: witness?.location ?? '' };
+}
+
+async function witnessRows(dr: Dr): Promise<readonly Row[]> {
+  const found = await examineWitness(dr, dr.state.signal());
+  if (found === undefined) return [];
+  const { state, reason, remedy } = found.check;
+  return [{ port: 'witness', hop: 'record', target: found.location, state, reason, remedy }];
 }
 
 /** Tests this cluster's auto seal now. A cluster cannot become a secondary while that fails. */

@@ -1,14 +1,7 @@
 /** The doctor's checks on one node, active or standby. It dials only the addresses that it knows itself. */
 
-import { CERTIFICATES, PUBLIC_ADDRESS, READINESS, WITNESS } from '@holdfast/api/checks';
-import {
-  type DoctorPeer,
-  type NodeAddresses,
-  type NodeCheck,
-  type NodeReport,
-  PUBLIC_NAME,
-  type Setting,
-} from '@holdfast/api/doctor/report';
+import { CERTIFICATES, PUBLIC_ADDRESS, READINESS } from '@holdfast/api/checks';
+import type { DoctorPeer, NodeAddresses, NodeCheck, NodeReport, Setting } from '@holdfast/api/doctor/report';
 import type { Check } from '@holdfast/api/failover';
 import { isFinding } from '@holdfast/api/severity';
 import { toHex, utf8 } from '../../../base/bytes.ts';
@@ -25,13 +18,14 @@ import { hasAutoSeal } from '../../skeleton/own-seal.ts';
 import type { NodeFacts, OperationsDeps } from '../deps.ts';
 import { storedPeerList } from '../facts/peer-registry.ts';
 import { clusterView, peerOf, primaryIn, selfOf } from '../facts/peers.ts';
+import { finding } from '../findings/table.ts';
 import type { PublicAddress } from '../hooks/edge.ts';
 import { checkPublicAddress } from '../hooks/public-address.ts';
 import type { ReadinessChecker } from '../readiness/checker.ts';
 import { certificateCheck, probeChecks } from '../readiness/host-checks.ts';
 import { ownSealCheck, wouldStaySealed } from '../readiness/seal-checks.ts';
 import { configurationChecks } from './configuration.ts';
-import { witnessRows } from './doctor.ts';
+import { examineWitness } from './doctor.ts';
 import { routeChecks } from './routes.ts';
 
 /** Whether this node is the active one, and the nodes of its cluster. */
@@ -44,7 +38,6 @@ type Parts = { readonly dr: Dr; readonly host: OperationsDeps; readonly readines
 const COVERED: readonly Check['name'][] = ['certificate', 'witness', 'backup', 'plugins'];
 const FINGERPRINT_LABEL = 'holdfast doctor fingerprint v1\n';
 const FINGERPRINT_DIGITS = 12;
-const PUBLIC_STATES = { reaches: 'go', elsewhere: 'warn', unknown: 'unknown' } as const;
 
 /**
  * Returns this node's part of the doctor's report: its settings, its peer clusters, and its checks of configuration,
@@ -70,7 +63,7 @@ export async function examineNode(
   const { signal, end } = createScope();
   const checks = await Promise.all([
     routeChecks(dr, host.prober, siblings, peers),
-    witnessChecks(dr, signal),
+    examineWitness(dr, signal).then((witness) => witness?.check ?? []),
     host.pluginBinaries?.examine() ?? [],
     publicAddress ? publicChecks(dr, publicAddress, signal) : [],
     membership.active ? linkChecks(dr, peers) : [],
@@ -142,33 +135,20 @@ function certificateChecks({ certificates, names }: NodeFacts, now: number): rea
     ...names.map(({ setting, host, isCovered }) =>
       isCovered
         ? CERTIFICATES.of(setting).go(`The certificate is valid for ${host}.`)
-        : CERTIFICATES.of(setting).warn(
-            `No listener has a certificate for ${host}.`,
-            `Reissue the certificate with that name and send SIGHUP${setting === PUBLIC_NAME ? ', unless the load balancer terminates TLS' : ''}.`,
-          ),
+        : finding('name-not-covered', { setting, host }),
     ),
   ];
-}
-
-async function witnessChecks(dr: Dr, signal: Signal): Promise<readonly NodeCheck[]> {
-  const rows = await witnessRows(dr, signal);
-  return rows.flatMap(({ state, reason, remedy }) =>
-    state === 'skipped' ? [] : WITNESS[state](reason, remedy),
-  );
 }
 
 async function publicChecks(dr: Dr, address: PublicAddress, signal: Signal): Promise<readonly NodeCheck[]> {
   const first = await checkPublicAddress(dr, address, signal);
   // Its deadline is short, and the first attempt competes with the handshakes of all nodes.
-  const { state, summary } =
-    first.state === 'unknown' ? await checkPublicAddress(dr, address, signal) : first;
-  const check = 'Check its DNS record, and that the load balancer follows /v1/sys/health of all nodes.';
-  const remedy = {
-    reaches: '',
-    elsewhere: check,
-    unknown: `${check} A busy host can also miss the short deadline, so run the doctor again first.`,
-  }[state];
-  return [PUBLIC_ADDRESS[PUBLIC_STATES[state]](summary, remedy)];
+  const last = first.state === 'unknown' ? await checkPublicAddress(dr, address, signal) : first;
+  return [
+    last.state === 'reaches'
+      ? PUBLIC_ADDRESS.go(last.summary)
+      : finding(`public-address-${last.state}`, last),
+  ];
 }
 
 /** Only the primary can tell a secondary that is down from one that the operator's machine cannot reach. */
@@ -178,17 +158,11 @@ function linkChecks({ state, deps }: Dr, peers: readonly DoctorPeer[]): readonly
   const liveSessions = state
     .sessions()
     .filter((one) => one.connected && now - one.lastHeardMonotonic <= SILENT_MS_MAX);
-  if (peers.length === 0)
-    return [
-      READINESS.of('link').stop('The primary has no DR secondary.', 'Add one, or rejoin the former primary.'),
-    ];
+  if (peers.length === 0) return [finding('no-secondary')];
   return peers
     .filter(({ cluster_id }) => !liveSessions.some(({ clusterId }) => clusterId === cluster_id))
     .map(({ cluster_name, cluster_id }) => ({
-      ...READINESS.of('link').stop(
-        `The DR secondary ${cluster_name} is not connected.`,
-        'Start and unseal its nodes, or repair the route from them.',
-      ),
+      ...finding('secondary-away', { name: cluster_name }),
       peer: cluster_id,
     }));
 }
@@ -216,7 +190,7 @@ async function readinessChecks(
   if (active) {
     await host.autopilot?.refresh();
     const { checks, summary, can_take_over } = await readiness.refreshed();
-    const refusal = READINESS.stop(summary, 'Run "holdfast operator dr status" there.');
+    const refusal = finding('cannot-take-over', { summary });
     return [
       ...(can_take_over === null ? [] : [can_take_over ? READINESS.go(summary) : refusal]),
       ...findingsIn(checks),

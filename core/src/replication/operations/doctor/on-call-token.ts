@@ -15,6 +15,7 @@ import { utc } from '@holdfast/api/time';
 import type { Caller } from '../../../model/logical/context.ts';
 import type { Acl } from '../../../model/policy/acl.ts';
 import { isGranted } from '../../dr/operation-token.ts';
+import { finding } from '../findings/table.ts';
 
 const FAILOVER = {
   operation: 'update',
@@ -22,8 +23,6 @@ const FAILOVER = {
   body: {},
   wrapTtlMs: undefined,
 } as const;
-const PATHS_SHOWN_MAX = 4;
-const replace = (role: string) => `Have an administrator create a new token with the token role "${role}".`;
 
 /** Whether the caller's token also works on a DR secondary. A DR operation token, which has no `Caller`, does not. */
 export function hasPortableToken(caller: Caller | undefined): boolean {
@@ -32,28 +31,21 @@ export function hasPortableToken(caller: Caller | undefined): boolean {
 
 /** Checks the caller's own token as the on-call token. `caller` is undefined with a DR operation token. */
 export function ownTokenChecks(caller: Caller | undefined, now: number): readonly NodeCheck[] {
-  if (hasPortableToken(caller)) return onCallTokenChecks(caller, now);
-  const reason = 'Your token is not an orphan batch token, so it cannot be the on-call token.';
-  return [TOKEN.unknown(reason, 'Use the on-call token, or add -on-call-token.')];
+  return hasPortableToken(caller) ? onCallTokenChecks(caller, now) : [finding('token-not-given')];
 }
 
 /** Checks the on-call token. `holder` is undefined if this node does not accept it. */
 export function onCallTokenChecks(holder: Caller | undefined, now: number): readonly NodeCheck[] {
-  if (holder === undefined)
-    return [
-      TOKEN.stop('The token has expired, was revoked, or belongs to another deployment.', replace(ON_CALL)),
-    ];
+  if (holder === undefined) return [finding('token-invalid')];
   const { token, acl, policies } = holder;
   const role = onCallRoleOf(policies) ?? ON_CALL;
-  if (!hasPortableToken(holder)) {
-    const flaw = token.type === 'batch' ? 'has a parent' : 'is not a batch token';
-    return [TOKEN.stop(`The token ${flaw}, so a DR secondary refuses it.`, replace(role))];
-  }
+  if (!hasPortableToken(holder))
+    return [finding('token-not-portable', { role, isBatch: token.type === 'batch' })];
   const { expireTime } = token;
   const end = expireTime === undefined ? 'does not expire' : `expires at ${utc(expireTime)}`;
   const expiresSoon = expireTime !== undefined && expireTime - now < THRESHOLDS.tokenSeconds * 1000;
   const findings = [
-    ...(expiresSoon ? [TOKEN.warn(`The token ${end}.`, replace(role))] : []),
+    ...(expiresSoon ? [finding('token-expiring', { role, expireTime })] : []),
     ...rightsChecks(acl, role),
   ];
   const covered = role === ON_CALL_FAILOVER ? 'failover and rejoin, but no restore' : 'the runbook';
@@ -77,18 +69,13 @@ function rightsChecks(acl: Acl, role: string): readonly NodeCheck[] {
   const gaps = needs.flatMap(({ task, path, samplePath, capabilities }) => {
     const granted = acl.capabilities(samplePath);
     const lacking = acl.root ? [] : capabilities.filter((capability) => !granted.includes(capability));
-    return lacking.length === 0 ? [] : [{ task, text: `${lacking.join(', ')} on ${path}` }];
+    return lacking.length === 0 ? [] : [{ task, path, lacking }];
   });
   if (gaps.length === 0) return [];
-  const tasks = [...new Set(gaps.map(({ task }) => task))].join('; ');
-  const shown = gaps.slice(0, PATHS_SHOWN_MAX).map(({ text }) => text);
-  if (gaps.length > shown.length) shown.push(`and ${gaps.length - shown.length} more`);
-  const reason = `The token lacks capabilities to ${tasks}. It needs ${shown.join('; ')}.`;
-  const finding = isGranted(acl, FAILOVER, false) ? TOKEN.warn : TOKEN.stop;
   return [
-    finding(
-      reason,
-      `Have an administrator write the policy "${role}" as ${role === ON_CALL ? 'the runbook has it' : 'it is generated'}.`,
-    ),
+    finding(isGranted(acl, FAILOVER, false) ? 'token-lacks-rights' : 'token-cannot-fail-over', {
+      role,
+      gaps,
+    }),
   ];
 }

@@ -3,8 +3,9 @@ import { NETWORK } from '@holdfast/api/checks';
 import type { DoctorPeer, NodeCheck } from '@holdfast/api/doctor/report';
 import type { DrContext } from '../../dr/context.ts';
 import { addressesOf } from '../../link/primary-link.ts';
+import { finding } from '../findings/table.ts';
 import { checkClusterPort } from './cluster-port.ts';
-import { failed, hasFailed } from './hops.ts';
+import { hasFailed } from './hops.ts';
 import { MODES } from './modes.ts';
 import type { Prober } from './prober.ts';
 
@@ -20,8 +21,7 @@ export async function routeChecks(
   siblings: readonly string[],
   peers: readonly DoctorPeer[],
 ): Promise<readonly NodeCheck[]> {
-  if (prober === undefined)
-    return [NETWORK.unknown('This server has no network to check.', 'Run the doctor on a real node.')];
+  if (prober === undefined) return [finding('no-network')];
   const isPrimary = dr.state.row().mode === 'primary';
   const checks = await Promise.all([
     ...siblings.map((address) => routeCheck(prober, address, false)),
@@ -46,10 +46,7 @@ async function routeCheck(prober: Prober, address: string, mayBeClosed: boolean)
     return NETWORK.of(address).go('The cluster port accepts connections.');
   if (failure.cause === 'refused' && mayBeClosed)
     return NETWORK.of(address).go('The host responds. Its cluster port opens at a promotion.');
-  const { reason, remedy } = failed('cluster', failure);
-  const ifRefused =
-    'Start that node. Check its cluster_addr and cluster_address, and the firewalls in between.';
-  return NETWORK.of(address).warn(reason, failure.cause === 'refused' ? ifRefused : remedy);
+  return finding('route-fails', { address, failure });
 }
 
 async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promise<readonly NodeCheck[]> {
@@ -75,7 +72,5 @@ async function primaryChecks({ state, deps }: DrContext, prober: Prober): Promis
       tls?.code === 'mtu-black-hole' ? tls : undefined,
     ])
     .find((hop) => hop?.state === 'stop');
-  const reason = `The node reaches no active node of the primary, so it cannot replicate. ${cause?.reason ?? ''}`;
-  const remedy = cause?.remedy ?? 'Start the primary, or open its cluster ports to this node.';
-  return [{ ...NETWORK.stop(reason.trim(), remedy), peer: row.link.primaryClusterId }];
+  return [{ ...finding('primary-not-reached', { hop: cause }), peer: row.link.primaryClusterId }];
 }

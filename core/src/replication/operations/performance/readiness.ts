@@ -2,7 +2,6 @@
 
 import {
   AUDIT,
-  CLOCK,
   EPOCH,
   EQUALITY,
   FILTER,
@@ -10,27 +9,25 @@ import {
   LINK,
   MOUNTS,
   PARTIAL,
+  passed,
   STORAGE,
   VERSION,
 } from '@holdfast/api/checks';
-import { counted } from '@holdfast/api/counted';
 import type { PerformanceCheck, PerformanceReadiness } from '@holdfast/api/performance-readiness';
 import { PERFORMANCE_CHECK_NAMES } from '@holdfast/api/performance-readiness';
-import {
-  type PerformancePeer,
-  type PerformancePrimaryStatus,
-  type PerformanceSecondaryEntry,
-  type PerformanceSecondaryStatus,
-  type PerformanceStatus,
-  RETAINED_REMEDY,
-  RETAINED_TEXT,
+import type {
+  PerformancePeer,
+  PerformancePrimaryStatus,
+  PerformanceSecondaryEntry,
+  PerformanceSecondaryStatus,
+  PerformanceStatus,
 } from '@holdfast/api/performance-status';
 import { worstOf } from '@holdfast/api/severity';
 import type { DeviceState } from '../../../model/audit/broker.ts';
 import { type Loss, lossText } from '../../performance/fencing/promotion.ts';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
-import { durationText, timeOrNull } from '../../skeleton/words.ts';
-import { DAMAGE_REMEDY } from '../readiness/check.ts';
+import { timeOrNull } from '../../skeleton/words.ts';
+import { finding } from '../findings/table.ts';
 
 export type ReadinessFacts = {
   readonly status: PerformanceStatus;
@@ -51,7 +48,6 @@ type Checks = readonly PerformanceCheck[];
 const LAG_SECONDS_MAX = 5;
 /** A batch token expires by the clock of the cluster that reads it. */
 const SKEW_MS_MAX = 5000;
-const UPDATE_PRIMARY = 'Run secondary/update-primary with an activation token of the current primary.';
 
 export function performanceReadinessOf(facts: ReadinessFacts): PerformanceReadiness {
   const { status, clusterName, loss } = facts;
@@ -83,11 +79,9 @@ function checksOf(facts: ReadinessFacts): Checks {
   const { status } = facts;
   switch (status.mode) {
     case 'disabled':
-      return [LINK.warn('Performance replication is not enabled.', 'Enable a primary or a secondary.')];
+      return [finding('performance-disabled')];
     case 'bootstrapping':
-      return [
-        PARTIAL.stop('The initial sync has not finished.', 'Wait for it; the status shows its progress.'),
-      ];
+      return [finding('performance-initial-sync')];
     case 'primary':
       return [...primaryChecks(status, facts), ...hostChecks(status, facts)];
     case 'secondary':
@@ -98,86 +92,60 @@ function checksOf(facts: ReadinessFacts): Checks {
 function secondaryChecks(status: PerformanceSecondaryStatus, facts: ReadinessFacts): Checks {
   const [primary] = status.primaries;
   const newer = status.newer_primary;
-  const lacks = `A paths filter keeps ${counted(facts.lackingMounts, 'shared mount')} from this cluster.`;
+  const isSyncing = status.state === 'merkle-diff' || status.state === 'merkle-sync';
   return [
     linkCheck(status),
     newer === null
       ? EPOCH.go(`Epoch ${status.epoch} is the latest known to this cluster.`)
-      : EPOCH.stop(
-          `${newer.cluster_name ?? 'Another cluster'} was promoted in epoch ${newer.epoch}, and its writes are missing here.`,
-          status.state === 'merkle-diff' || status.state === 'merkle-sync'
-            ? 'Wait for the Merkle sync.'
-            : UPDATE_PRIMARY,
-        ),
+      : finding('performance-replaced', { name: newer.cluster_name, epoch: newer.epoch, isSyncing }),
     facts.loss?.kind === 'nothing'
       ? LAG.go('This cluster has every write of its former primary.')
       : lagCheck('', status.lag_seconds),
     status.partial
-      ? PARTIAL.stop('The shared data is being resynchronized.', 'Wait for it, or choose another secondary.')
+      ? finding('performance-resync')
       : PARTIAL.go('The shared data is a state that the primary had.'),
     facts.lackingMounts === 0
       ? FILTER.go('This cluster has every shared mount.')
-      : FILTER.stop(
-          lacks,
-          'Promote an unfiltered secondary. If there is none, promote with "force": the filtered mounts stay unavailable.',
-        ),
+      : finding('mounts-filtered', { count: facts.lackingMounts }),
     ...(primary === undefined ? [] : peerChecks('', primary, status.state === 'stream-wals', facts)),
   ];
 }
 
 /** Checks the link to the primary. A lost link only warns, because that is exactly when a promotion is needed. */
 function linkCheck({ primaries: [primary], problem }: PerformanceSecondaryStatus): PerformanceCheck {
-  if (primary === undefined) return LINK.warn('This cluster follows no primary.', UPDATE_PRIMARY);
+  if (primary === undefined) return finding('performance-no-primary');
   const name = primary.cluster_name || 'the primary';
-  if (problem === PERFORMANCE_TEXT.pausedByPrimary)
-    return LINK.warn(`Connected to ${name}, but ${problem}.`, PERFORMANCE_TEXT.decideFilter);
+  if (problem === PERFORMANCE_TEXT.pausedByPrimary) return finding('performance-paused', { primary: name });
   if (!isDisconnected(primary)) return LINK.go(`Connected to ${name}.`);
-  const reason = `Not connected to ${name}, so shared writes are refused.${problem === null ? '' : ` Last error: ${problem}.`}`;
-  return LINK.warn(
-    reason,
-    'Run the doctor on this cluster. If the primary is lost, promote its DR secondary or this cluster.',
-  );
+  return finding('performance-link-lost', { primary: name, error: problem });
 }
 
 function primaryChecks(status: PerformancePrimaryStatus, facts: ReadinessFacts): Checks {
   const { secondaries, problem, last_promotion: promotion } = status;
   const connected = secondaries.filter((secondary) => !isDisconnected(secondary)).length;
-  const count = `${connected} of ${secondaries.length} secondaries are connected.`;
-  const remedy = 'Run the doctor on each secondary that is not connected, and revoke those that are lost.';
   const awaited = promotion !== null && !promotion.planned && !promotion.former_primary_rejoined;
-  const lacks = `This primary lacks the data of ${counted(facts.lackingMounts, 'shared mount')}.`;
   const ofSecondary = (secondary: PerformanceSecondaryEntry) => {
     const { node_id: id, lag_seconds: lag, filtered_merkle_root: root, build } = secondary;
     return build === null ? [] : [lagCheck(id, lag), ...peerChecks(id, secondary, root !== null, facts)];
   };
-  const link =
-    secondaries.length === 0
-      ? LINK.warn('No secondary is enrolled.', 'Generate an activation token, and enable a secondary.')
-      : connected < secondaries.length
-        ? LINK.warn(count, remedy)
-        : LINK.go(count);
+  const known = secondaries.length;
+  const away = finding('performance-secondaries-away', { connected, known });
+  const link = known === 0 ? finding('performance-no-secondary') : connected < known ? away : passed(away);
   return [
-    problem === null
-      ? link
-      : LINK.stop('The cluster port is not served.', 'Free the port; the status has the error.'),
+    problem === null ? link : finding('performance-port-closed'),
     awaited
-      ? EPOCH.warn(
-          'The former primary has not rejoined, so it may still accept writes, and its last ones are unknown.',
-          'Run update-primary on it, then put-back here.',
-        )
+      ? finding('performance-former-primary-away')
       : EPOCH.go(`Epoch ${status.epoch} is the latest known to this cluster.`),
     facts.lackingMounts === 0
       ? FILTER.go('This cluster has every shared mount.')
-      : FILTER.warn(lacks, 'Promote an unfiltered cluster, or disable these mounts.'),
+      : finding('mounts-lacking', { count: facts.lackingMounts }),
     ...secondaries.flatMap(ofSecondary),
   ];
 }
 
 function lagCheck(subject: string, seconds: number | null): PerformanceCheck {
-  const remedy = 'Check the link, its bandwidth, and the disk of the secondary.';
-  if (seconds === null) return LAG.of(subject).warn('The lag is unknown.', remedy);
-  const reason = `The shared data is at most ${durationText(seconds * 1000)} old.`;
-  return seconds <= LAG_SECONDS_MAX ? LAG.of(subject).go(reason) : LAG.of(subject).warn(reason, remedy);
+  const behind = finding('performance-behind', { subject, seconds });
+  return seconds !== null && seconds <= LAG_SECONDS_MAX ? passed(behind) : behind;
 }
 
 /** Merkle roots, version and clock, as of the last contact. */
@@ -188,24 +156,17 @@ function peerChecks(
   { build }: ReadinessFacts,
 ): Checks {
   const skewMs = Math.abs(Number(peer.clock_skew_ms));
-  const skew = `The clocks of both clusters differ by ${durationText(skewMs)}.`;
-  const versions = `The other cluster runs ${peer.build}, and this one ${build}.`;
-  const compared =
-    'Merkle roots are compared every second while the link is up, and differences are repaired.';
+  const skewed = finding('performance-clock-skewed', { subject, skewMs });
   return [
     matches && !isDisconnected(peer)
       ? EQUALITY.of(subject).go('The Merkle roots match under the filter.')
-      : EQUALITY.of(subject).warn('The Merkle roots are not known to match.', compared),
+      : finding('performance-not-compared', { subject }),
     peer.build === build && VERSION.of(subject).go(`Both clusters run ${build}.`),
     peer.build !== build &&
       peer.build !== null &&
-      VERSION.of(subject).warn(versions, 'Finish the upgrade: first the secondaries, then the primary.'),
-    skewMs < SKEW_MS_MAX && CLOCK.of(subject).go(skew),
-    skewMs >= SKEW_MS_MAX &&
-      CLOCK.of(subject).warn(
-        skew,
-        'Synchronize both hosts by NTP: batch tokens and secret IDs expire by each clock.',
-      ),
+      finding('performance-versions-differ', { subject, mine: build, theirs: peer.build }),
+    skewMs < SKEW_MS_MAX && passed(skewed),
+    skewMs >= SKEW_MS_MAX && skewed,
   ].filter((check) => check !== false);
 }
 
@@ -213,35 +174,25 @@ function hostChecks(
   status: PerformancePrimaryStatus | PerformanceSecondaryStatus,
   { audit }: ReadinessFacts,
 ): Checks {
-  const failure = audit.every(({ isFailing }) => isFailing) ? 'stop' : 'warn';
-  const auditRemedy = 'A replicated audit device must be writable on every cluster: see the server log.';
-  const conflicts = (status.conflicts ?? []).map(({ path, local_path }) =>
-    MOUNTS.of(path).warn(
-      `The local ${local_path} hides this shared one on this cluster.`,
-      'Move or disable one of the two.',
-    ),
-  );
+  const allFail = audit.every(({ isFailing }) => isFailing);
+  const conflicts = (status.conflicts ?? []).map((conflict) => finding('mount-hidden', conflict));
   return [
     ...audit.map(({ path, isFailing }) =>
       isFailing
-        ? AUDIT.of(path)[failure]('The audit device fails on this cluster.', auditRemedy)
+        ? finding(allFail ? 'performance-every-audit-fails' : 'performance-audit-fails', { path })
         : AUDIT.of(path).go('The audit device works.'),
     ),
     ...(status.undecided_filters ?? []).map((id) =>
-      FILTER.of(id).warn(
-        status.paused_secondaries?.includes(id)
-          ? PERFORMANCE_TEXT.linkPaused(id)
-          : PERFORMANCE_TEXT.filterUndecided(id),
-        PERFORMANCE_TEXT.decideFilter,
-      ),
+      finding('filter-undecided', {
+        subject: id,
+        isPaused: status.paused_secondaries?.includes(id) === true,
+      }),
     ),
     ...(audit.length === 0 ? [AUDIT.go('No audit device is enabled.')] : []),
     ...(conflicts.length === 0 ? [MOUNTS.go('No local mount hides a shared one.')] : conflicts),
-    ...(status.retained ?? []).map(({ id, kind, path }) =>
-      MOUNTS.of(path).warn(`This cluster retains ${RETAINED_TEXT[kind]} (${id}).`, RETAINED_REMEDY),
-    ),
+    ...(status.retained ?? []).map((item) => finding('data-retained', item)),
     status.corrupted_merkle_tree
-      ? STORAGE[failure]('The stored data is damaged.', DAMAGE_REMEDY)
+      ? finding(allFail ? 'damaged' : 'performance-damaged')
       : STORAGE.go('No Merkle check has found corruption.'),
   ];
 }

@@ -18,6 +18,3 @@ export function failuresIn(checks: readonly Check[]): readonly string[] {
     .filter(({ state }) => state === 'stop')
     .map(({ name, subject, reason, remedy }) => `${name}${subject && ` ${subject}`}: ${reason} ${remedy}`);
 }
-
-export const DAMAGE_REMEDY =
-  'It is repaired automatically from a connected cluster or a backup. If this persists, run merkle-check, and use an intact cluster or restore a backup.';

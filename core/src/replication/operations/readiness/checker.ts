@@ -1,6 +1,5 @@
 /** Gathers the inputs of the readiness checks, and owns the background probes that supply them. `readiness.ts` evaluates them. */
 
-import { VERSION } from '@holdfast/api/checks';
 import type { Check, Readiness } from '@holdfast/api/failover';
 import type { Signal } from '../../../base/env.ts';
 import { Jobs } from '../../../base/jobs.ts';
@@ -21,6 +20,7 @@ import { lastDrill } from '../facts/last-drill.ts';
 import { storedPeerList } from '../facts/peer-registry.ts';
 import { promotionWaitMs } from '../facts/promotion-wait.ts';
 import { drSnapshotOf } from '../facts/snapshot.ts';
+import { finding } from '../findings/table.ts';
 import { fitnessChecks } from './fitness-checks.ts';
 import { unattendedAuditChecks } from './host-checks.ts';
 import { HostProbe } from './host-probe.ts';
@@ -155,9 +155,7 @@ export class ReadinessChecker {
     const role = this.#dr.state.role();
     if (role === 'disabled') return [];
     if (role !== 'primary') return [await ownVersionCheck(this.#dr, isReadable && role !== 'syncing')];
-    return this.secondaryVersions().catch(() => [
-      VERSION.warn('What the secondaries can serve is unknown: a read failed.', 'Try again.'),
-    ]);
+    return this.secondaryVersions().catch(() => [finding('versions-unread')]);
   }
 
   /**

@@ -4,12 +4,13 @@
  * `host-probe.ts` has the I/O.
  */
 
-import { AUDIT, CERTIFICATE, CLOCK, CLUSTER_PORT, DISK } from '@holdfast/api/checks';
+import { AUDIT, CLOCK, CLUSTER_PORT, DISK, passed } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
-import { CAUSES } from '../../../model/ha/fitness.ts';
 import { durationText, utc } from '../../skeleton/words.ts';
 import type { HostFacts } from '../deps.ts';
 import type { DrSnapshot } from '../facts/snapshot.ts';
+import { freeSpaceText } from '../findings/host.ts';
+import { finding } from '../findings/table.ts';
 
 /** A replicated audit device, opened as a promotion would open it. */
 export type AuditProbe = {
@@ -38,7 +39,6 @@ const CLOCK_WARN_MS = 5000;
 const CLOCK_STOP_MS = 300_000;
 const DISK_WARN_BYTES: number = 1024 ** 3;
 const DISK_STOP_BYTES: number = 64 * 1024 ** 2;
-const NO_OTHER_DEVICE = 'No other device works, so every request would fail after a promotion.';
 
 /** Converts the results of a host probe to readiness checks. */
 export function probeChecks(
@@ -90,7 +90,7 @@ export function unattendedAuditChecks(audit: readonly AuditProbe[], isUnfit: boo
   const filtered = audit.filter(({ hasFilter }) => hasFilter);
   const servesSome = filtered.length === audit.length || filtered.some(works);
   if (servesSome || !(isUnfit || allUnfilteredDevicesFail(audit))) return [];
-  return [AUDIT.stop('No audit device takes entries on this host.', CAUSES.audit.remedy)];
+  return [finding('no-audit-entries')];
 }
 
 function works({ problem, isFull }: AuditProbe): boolean {
@@ -98,63 +98,39 @@ function works({ problem, isFull }: AuditProbe): boolean {
 }
 
 function auditChecks(audit: readonly AuditProbe[]): readonly Check[] {
-  const allFail = auditFailure(audit) !== undefined;
-  const onlyFiltered = allUnfilteredDevicesFail(audit);
+  const ifUnopened = auditFailure(audit) === undefined ? 'audit-device-fails' : 'every-audit-device-fails';
+  const others = !audit.some(works) ? 'none' : allUnfilteredDevicesFail(audit) ? 'filtered' : 'some';
   return audit.map(({ path, problem, isFull }): Check => {
-    if (isFull)
-      return AUDIT.of(path).warn(
-        `The disk of the audit device is full on this host. ${audit.some(works) ? 'After a promotion, requests fail unless another device logs them.' : NO_OTHER_DEVICE}`,
-        CAUSES.audit.remedy,
-      );
+    if (isFull) return finding('audit-disk-full', { path, others });
     if (problem === undefined) return AUDIT.of(path).go('The audit device can be opened on this host.');
-    const others = onlyFiltered
-      ? 'Only devices with a filter work, so all other requests would fail after a promotion.'
-      : 'Other devices will receive the audit log.';
-    const effect = !audit.some(works) ? NO_OTHER_DEVICE : others;
-    const reason = `The audit device cannot be opened on this host (${problem}). ${effect}`;
-    const remedy =
-      'Make its path writable or its collector reachable for this server, or enable another audit device on the primary and disable this one there.';
-    return AUDIT.of(path)[allFail ? 'stop' : 'warn'](reason, remedy);
+    return finding(ifUnopened, { path, problem, others });
   });
 }
 
 function portCheck({ address, problem }: HostFacts['clusterPorts'][number]): Check {
   if (problem === undefined) return CLUSTER_PORT.of(address).go('The cluster port is available.');
-  const reason = `Secondaries could not connect to this cluster: ${problem}.`;
-  return CLUSTER_PORT.of(address).stop(reason, 'Free the port, or change cluster_address in the listener.');
+  return finding('cluster-port-taken', { address, problem });
 }
 
 export function certificateCheck(certificate: HostFacts['certificates'][number], now: number): Check {
   const { listener, validFrom = 0, validUntil, problem } = certificate;
-  const remedy = 'Install a valid certificate and send SIGHUP to the server.';
-  const failed = (reason: string) => CERTIFICATE.of(listener).stop(reason, remedy);
   if (problem !== undefined || validUntil === undefined)
-    return { ...failed(`The certificate cannot be read: ${problem ?? 'no date'}.`), code: 'drift' };
-  if (validFrom > now) return failed(`The certificate becomes valid in ${durationText(validFrom - now)}.`);
+    return finding('certificate-unreadable', { listener, problem: problem ?? 'no date' });
+  if (validFrom > now) return finding('certificate-early', { listener, ms: validFrom - now });
   const leftMs = validUntil - now;
-  if (leftMs <= 0) return failed(`The certificate expired ${durationText(-leftMs)} ago.`);
-  const reason = `The certificate is valid for another ${durationText(leftMs)}.`;
-  return leftMs < CERTIFICATE_MS_MIN
-    ? CERTIFICATE.of(listener).warn(reason, remedy)
-    : CERTIFICATE.of(listener).go(reason);
+  if (leftMs <= 0) return finding('certificate-expired', { listener, ms: -leftMs });
+  const expiring = finding('certificate-expiring', { listener, ms: leftMs });
+  return leftMs < CERTIFICATE_MS_MIN ? expiring : passed(expiring);
 }
 
 function clockCheck(skewMs: number): Check {
   const absoluteSkewMs = Math.abs(skewMs);
   if (absoluteSkewMs < CLOCK_WARN_MS)
     return CLOCK.go(`The clock differs from the primary's by ${durationText(absoluteSkewMs)}.`);
-  const direction = skewMs > 0 ? 'behind' : 'ahead of';
-  const effect = skewMs > 0 ? 'later' : 'earlier';
-  const reason = `The clock is ${durationText(absoluteSkewMs)} ${direction} the primary's: after a promotion tokens and leases expire that much ${effect}.`;
-  const finding = absoluteSkewMs < CLOCK_STOP_MS ? CLOCK.warn : CLOCK.stop;
-  return finding(reason, 'Synchronize both hosts with the same NTP source.');
+  return finding(absoluteSkewMs < CLOCK_STOP_MS ? 'clock-skewed' : 'clock-far-off', { skewMs });
 }
 
 function diskCheck({ freeBytes }: NonNullable<HostFacts['disk']>): Check {
-  const mib = Math.floor(freeBytes / 1024 ** 2);
-  const free = `${mib < 1024 ? `${mib} MiB` : `${(mib / 1024).toFixed(1)} GiB`} of disk space is free`;
-  if (freeBytes >= DISK_WARN_BYTES) return DISK.go(`${free}.`);
-  const finding = freeBytes >= DISK_STOP_BYTES ? DISK.warn : DISK.stop;
-  const reason = `Only ${free}: writes fail when the disk is full.`;
-  return finding(reason, 'Free disk space, or move the data to a larger disk.');
+  if (freeBytes >= DISK_WARN_BYTES) return DISK.go(`${freeSpaceText(freeBytes)}.`);
+  return finding(freeBytes >= DISK_STOP_BYTES ? 'disk-filling' : 'disk-full', { freeBytes });
 }

@@ -3,27 +3,21 @@
  * token, so a mount in a namespace is shown only as its namespace ID.
  */
 
-import { CALLS } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { recentInterruptions } from '../../../model/mounts/interruptions.ts';
 import { publicPath } from '../../../model/mounts/public-path.ts';
 import type { DrContext } from '../../dr/context.ts';
+import { finding } from '../findings/table.ts';
 
 const NAMED_MAX = 8;
 
 export async function interruptionChecks({ deps }: DrContext): Promise<readonly Check<'plugins'>[]> {
-  const names = await deps.barrier.read(async (tx) => {
+  const mounts = await deps.barrier.read(async (tx) => {
     const { paths, isComplete } = await recentInterruptions(tx, deps.env.clock.now());
     const shown = new Set<string>();
     for (const path of paths.slice(0, NAMED_MAX)) shown.add(await publicPath(tx, path));
     const more = paths.length - NAMED_MAX;
     return more > 0 ? [...shown, `${more} more${isComplete ? '' : ' at least'}`] : [...shown];
   });
-  if (names.length === 0) return [];
-  return [
-    CALLS.warn(
-      `Calls to external systems may have been interrupted in the last 24 hours: ${names.join(', ')}.`,
-      'Test the rotated credentials of these mounts, reset those that fail, and look for accounts without a lease. The server log names each mount.',
-    ),
-  ];
+  return mounts.length === 0 ? [] : [finding('calls-interrupted', { mounts })];
 }

@@ -24,6 +24,7 @@ import type { StartChecks, StartProblem } from '../../../model/mounts/start-chec
 import type { ReplicationDeps } from '../../dr/deps.ts';
 import type { SessionView } from '../../dr/primary/session-view.ts';
 import { PLUGIN_NODES_MAX, type SiteBinaries } from '../../dr/protocol/heartbeat.ts';
+import { finding } from '../findings/table.ts';
 
 type Deps = Pick<ReplicationDeps, 'env' | 'barrier' | 'config' | 'otherNodes'> & {
   readonly plugins: Plugins | undefined;
@@ -56,8 +57,6 @@ const PROBLEMS: Readonly<Record<Exclude<State, 'ok'>, string>> = {
 
 const IN_USE = 'Plugins in use cannot run on this node';
 const UNUSED = 'Unused plugins cannot run on this node';
-const INSTALL =
-  'Install the registered binary in plugin_directory of that node, or repair what its log names. A plugin that nothing uses can be deregistered.';
 
 export class PluginBinaries {
   readonly #deps: Deps;
@@ -170,18 +169,16 @@ export class PluginBinaries {
       await Promise.allSettled([withDeadline(env.timers, WAIT_MS_MAX, 'timed out', () => repeating)]);
     await this.refresh();
     if (!this.#catalog?.entries.length) return [];
-    const [finding] = findingOf(this.#catalog, this.#unused, '', this.report());
-    const binaries: NodeCheck = finding
-      ? { ...checkOf(finding), state: finding.problems === '' ? 'unknown' : 'warn' }
+    const [found] = findingOf(this.#catalog, this.#unused, '', this.report());
+    const binaries: NodeCheck = found
+      ? { ...checkOf(found), state: found.problems === '' ? 'unknown' : 'warn' }
       : PLUGINS.go('This node has the registered plugin binaries, and each starts.');
     return [binaries, ...this.#proxyChecks(this.#catalog)];
   }
 
   #proxyChecks({ entries }: Catalog): readonly NodeCheck[] {
     const names = new Set(entries.flatMap((entry) => this.#deps.plugins?.withheldProxies(entry) ?? []));
-    if (names.size === 0) return [];
-    const remedy = 'Add the names to plugin_environment, or add "NAME=" if plugins need no proxy.';
-    return [PLUGINS.of('proxy').warn(`This node has ${[...names].join(', ')}, and plugins do not.`, remedy)];
+    return names.size === 0 ? [] : [finding('proxy-withheld', { names: [...names] })];
   }
 
   #isNeeded(): boolean {
@@ -289,9 +286,7 @@ function findingOf(
 }
 
 function checkOf({ node, problems }: Finding): PluginCheck {
-  if (problems === '') {
-    const remedy = 'If this persists, start, unseal or connect it, and check the disk of plugin_directory.';
-    return PLUGINS.of(node).warn('Whether it has the registered plugin binaries is unknown.', remedy);
-  }
-  return PLUGINS.of(node).warn(problems, INSTALL);
+  return problems === ''
+    ? finding('binaries-unknown', { node })
+    : finding('binaries-unusable', { node, problems });
 }

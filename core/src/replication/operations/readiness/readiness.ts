@@ -3,9 +3,7 @@
  * if any check fails. This file does no I/O.
  */
 
-import { AUDIT, DRILL, LINK, LOST_WRITES, SEAL, STORAGE, WRITES } from '@holdfast/api/checks';
-import { AFTER_EXPORT } from '@holdfast/api/conditions/shared-advice';
-import { UNVERIFIED } from '@holdfast/api/dr-status';
+import { AUDIT, DRILL, passed, SEAL, STORAGE } from '@holdfast/api/checks';
 import { CHECK_NAMES, type Check, type Readiness } from '@holdfast/api/failover';
 import { worstOf } from '@holdfast/api/severity';
 import type { SealConfig } from '../../../storage/seal/seal-config.ts';
@@ -18,11 +16,11 @@ import { SOURCE_TEXT } from '../../dr/source/texts.ts';
 import { durationText, timeOrNull, utc, walEntries } from '../../skeleton/words.ts';
 import type { LastDrill } from '../facts/last-drill.ts';
 import { lostWritesOf } from '../facts/lost-writes.ts';
-import { type Protection, protectionOf, protectionText } from '../facts/protection.ts';
+import { type Protection, protectionOf } from '../facts/protection.ts';
 import type { DrSnapshot } from '../facts/snapshot.ts';
 import { sourceSummary } from '../facts/source.ts';
-import { clusterNameOf, daysAgo, daysSince, OR_BATCH_TOKEN } from '../facts/words.ts';
-import { DAMAGE_REMEDY } from './check.ts';
+import { clusterNameOf, daysSince } from '../facts/words.ts';
+import { finding } from '../findings/table.ts';
 import { hostChecks, type ProbeResults } from './host-checks.ts';
 import { keysCheck } from './keys-check.ts';
 import { ownSealCheck, peerSealChecks } from './seal-checks.ts';
@@ -63,17 +61,13 @@ const UNKNOWN = {
   lag_unknown_since: null,
   checked_at: null,
 } as const;
-const EXPORTED = WRITES.stop(
-  'The data was exported to Vault or OpenBao, so no cluster of this set serves clients.',
-  AFTER_EXPORT,
-);
 
 export function readinessOf(facts: ReadinessFacts): Readiness {
   const { snapshot, probe } = facts;
   const { role, self } = snapshot;
   const serves = role === 'primary' || role === 'disabled';
   const checks = [
-    ...(snapshot.isExported ? [EXPORTED] : []),
+    ...(snapshot.isExported ? [finding('exported')] : []),
     ...facts.otherChecks,
     ...(serves ? primaryChecks(facts) : [...secondaryChecks(snapshot), ...takeOverChecks(facts)]),
     ...(hostChecks(snapshot, probe) ?? []),
@@ -91,10 +85,7 @@ export function readinessOf(facts: ReadinessFacts): Readiness {
 }
 
 export function sealedReadiness(name: string, hasAutoSeal = false): Readiness {
-  const remedy = hasAutoSeal
-    ? 'Run "holdfast status" for the cause. The node unseals itself once its key service works, unless an operator sealed it.'
-    : 'Run "holdfast operator unseal". A DR secondary uses the key shares of its primary.';
-  const check = { ...SEAL.stop('This node is sealed.', remedy), code: 'sealed' } as const;
+  const check = finding('sealed', { hasAutoSeal });
   const summary = `${name || 'This cluster'} can take over: no. ${check.reason}`;
   return { ...UNKNOWN, cluster_name: name, state: 'stop', can_take_over: false, summary, checks: [check] };
 }
@@ -146,22 +137,14 @@ function lagText(until: string, behind: number | undefined, since: string, isRef
 function primaryChecks({ snapshot, stored }: ReadinessFacts): readonly Check[] {
   const link = protectionCheck(protectionOf(snapshot, stored?.secondaries ?? []));
   const lost = stored && lostWritesOf(snapshot, stored.promotion);
-  if (lost?.state !== 'stranded') return [link];
   // A lost key version stays lost until an operator acts.
-  const remedy = `List the writes with "holdfast operator dr put-back", and put them back with -all or by path. If you leave any out, delete the set with "stranded -drop ID" (with -dr-token on a DR secondary) on the cluster that keeps it. ${OR_BATCH_TOKEN}`;
-  return [link, LOST_WRITES.warn(lost.summary, remedy)];
+  return lost?.state === 'stranded' ? [link, finding('stranded-writes', lost)] : [link];
 }
 
 function protectionCheck(protection: Protection): Check {
   const { known, connected, caughtUp } = protection;
-  const absent =
-    connected > 0 && connected < known ? ` Not connected: ${known - connected} of ${known}.` : '';
-  const reason = protectionText(protection) + absent;
-  const remedy =
-    known === 0
-      ? 'Add a DR secondary, or rejoin a former one with "holdfast operator dr follow".'
-      : 'Run "holdfast operator dr status" on each secondary, and revoke those that are permanently lost.';
-  return caughtUp > 0 && absent === '' ? LINK.go(reason) : LINK.warn(reason, remedy);
+  const unprotected = finding('unprotected', protection);
+  return caughtUp > 0 && connected >= known ? passed(unprotected) : unprotected;
 }
 
 /** The checks that only a promotable cluster needs. */
@@ -179,49 +162,31 @@ function takeOverChecks(facts: ReadinessFacts): readonly Check[] {
 }
 
 function sealCheck({ probe, autoSeal }: ReadinessFacts): Check {
-  if (probe?.keyringOpens !== false)
-    return autoSeal ? ownSealCheck(autoSeal) : SEAL.go('This node is unsealed.');
-  const reason = 'The primary has changed its root key, and this node still holds the old one.';
-  return SEAL.warn(
-    reason,
-    'If the primary is lost, seal this node and unseal it with the latest key shares.',
-  );
+  if (probe?.keyringOpens === false) return finding('root-key-outdated');
+  return autoSeal ? ownSealCheck(autoSeal) : SEAL.go('This node is unsealed.');
 }
 
 function storageCheck({ probe, stored, snapshot }: ReadinessFacts): Check {
   const { now, unverified, ledger } = snapshot;
-  const remedy = 'Check the disk or database, and the server log.';
-  if (snapshot.isDamaged)
-    return { ...STORAGE.stop('The stored data is damaged.', DAMAGE_REMEDY), code: 'damage' };
-  if (stored === undefined) return STORAGE.stop('The storage cannot be read.', remedy);
-  if (ledger.inbox?.failure !== undefined) {
-    const reason = `A promotion must first apply ${walEntries(unappliedRecords(snapshot))}, and that fails: ${ledger.inbox.failure}.`;
-    return STORAGE.stop(reason, remedy);
-  }
-  if (probe?.commit === 'failed') return STORAGE.stop('The storage failed a test write.', remedy);
-  const checked = stored.check && utc(stored.check.time, now);
-  if (stored.check?.corrupted) {
-    const again = 'The repair is being verified.';
-    return STORAGE.warn(`The Merkle check at ${checked} found corruption.`, again);
-  }
+  if (snapshot.isDamaged) return finding('damaged');
+  if (stored === undefined) return finding('storage-unreadable');
+  const failure = ledger.inbox?.failure;
+  if (failure !== undefined) return finding('apply-fails', { records: unappliedRecords(snapshot), failure });
+  if (probe?.commit === 'failed') return finding('write-failed');
+  if (stored.check?.corrupted) return finding('corruption-found', { time: stored.check.time, now });
   const ms = probe?.commit ?? 0;
-  if (ms > COMMIT_MS_MAX) return STORAGE.warn(`A test write took ${durationText(ms)}.`, remedy);
-  if (unverified !== undefined) {
-    const wait = 'The verification runs in the background. A promotion need not wait for it.';
-    return STORAGE.warn(`The data is ${UNVERIFIED}.`, wait);
-  }
+  if (ms > COMMIT_MS_MAX) return finding('write-slow', { ms });
+  if (unverified !== undefined) return finding('data-unverified');
+  const checked = stored.check && utc(stored.check.time, now);
   return STORAGE.go(`The storage is healthy.${checked ? ` All data was intact at ${checked}.` : ''}`);
 }
 
 function drillCheck(drill: LastDrill | undefined, setUp: number, now: number): Check {
-  const remedy = `Run "holdfast operator dr drill -dr-token=-" on this cluster. ${OR_BATCH_TOKEN}`;
-  if (drill === undefined) {
-    const reason = 'No drill has run on this cluster.';
-    return daysSince(setUp, now) <= DRILL_DAYS_MAX
-      ? DRILL.go(`${reason} The deployment is new.`)
-      : DRILL.warn(reason, remedy);
-  }
-  const days = daysSince(drill.time, now);
-  const reason = `The last drill ${drill.passed ? 'passed' : 'failed'} ${daysAgo(days)}.`;
-  return drill.passed && days <= DRILL_DAYS_MAX ? DRILL.go(reason) : DRILL.warn(reason, remedy);
+  const days = daysSince(drill?.time ?? setUp, now);
+  if (drill === undefined)
+    return days <= DRILL_DAYS_MAX
+      ? DRILL.go('No drill has run on this cluster. The deployment is new.')
+      : finding('no-drill');
+  const due = finding('drill-due', { hasPassed: drill.passed, days });
+  return drill.passed && days <= DRILL_DAYS_MAX ? passed(due) : due;
 }

@@ -1,11 +1,9 @@
 /** A readiness check, for DR and performance replication, of whether a cluster still uses a root key that a rotation retired. */
-import { KEYS } from '@holdfast/api/checks';
+
 import type { Check } from '@holdfast/api/failover';
 import type { BarrierControl } from '../../../storage/barrier/barrier.ts';
 import { hasRetiredRootKey } from '../../skeleton/root-key/lost-rotation.ts';
-import { REPLICATION_TEXT as TEXT } from '../../skeleton/texts.ts';
-
-export const ROOT_KEY_SUBJECT = 'sys/rotate/root';
+import { finding } from '../findings/table.ts';
 
 /**
  * Checks for a retired root key. `awaited` is the ID of a root key that the seal cannot wrap. It only warns, because the cluster
@@ -15,11 +13,6 @@ export async function rootKeyChecks(
   barrier: BarrierControl,
   awaited: string | undefined,
 ): Promise<readonly Check<'keys'>[]> {
-  if (awaited !== undefined)
-    return [
-      KEYS.of(ROOT_KEY_SUBJECT).warn(`No writes arrive: ${TEXT.awaitsSeal(awaited)}.`, TEXT.repairSeal),
-    ];
-  return (await hasRetiredRootKey(barrier))
-    ? [KEYS.of(ROOT_KEY_SUBJECT).warn(TEXT.lostRotation, TEXT.rotateAgain)]
-    : [];
+  if (awaited !== undefined) return [finding('rotation-awaits-seal', { keyId: awaited })];
+  return (await hasRetiredRootKey(barrier)) ? [finding('rotation-lost')] : [];
 }

@@ -4,7 +4,7 @@
  * Readiness can be read without a token, so the checks name mount types and never paths.
  */
 
-import { VERSION } from '@holdfast/api/checks';
+import { passed, VERSION } from '@holdfast/api/checks';
 import type { Check } from '@holdfast/api/failover';
 import { MOUNT_TABLES } from '../../../model/mounts/part-search.ts';
 import { itemsAfter } from '../../../model/mounts/stored-table.ts';
@@ -14,34 +14,25 @@ import { isPrimaryReachable, SILENT_MS_MAX, servingFacts } from '../../dr/facts/
 import { ABILITIES, type Abilities, buildOf } from '../../link/program.ts';
 import type { ReplicationConfig } from '../../skeleton/deps.ts';
 import { utc } from '../../skeleton/words.ts';
-
-type PeerVersion = {
-  readonly role: 'primary' | 'secondary';
-  readonly id: string;
-  readonly software: string;
-  readonly apiLevel?: string | undefined;
-  /** The last contact, if it is unreachable now. */
-  readonly unreachableSince: string | undefined;
-};
-
-const UPGRADE = 'Finish the upgrade: first the secondaries, then the primary.';
+import type { PeerVersion } from '../findings/replication.ts';
+import { finding } from '../findings/table.ts';
 
 /** One check for each secondary that has connected to this primary. */
 export async function secondaryVersionChecks(dr: DrContext): Promise<readonly Check[]> {
   const { barrier, config } = dr.deps;
   const { now, monotonic } = servingFacts(dr);
-  const mine = buildOf(config);
+  const version = buildOf(config);
   const checks: Check[] = [];
   for (const { id, software, apiLevel, abilities, connected, lastHeardMonotonic } of dr.state.sessions()) {
     const silentMs = monotonic - lastHeardMonotonic;
     const unreachableSince = connected && silentMs <= SILENT_MS_MAX ? undefined : utc(now - silentMs, now);
-    const other: PeerVersion = { role: 'secondary', id, software, apiLevel, unreachableSince };
-    const gap = unservedMounts(abilities, await barrier.read(typesInUse));
-    if (gap === undefined) checks.push(compareVersionsCheck(config, other));
-    else {
-      const reason = `${describePeerVersion(other)}, which cannot serve ${gap}. After a promotion those requests would fail.`;
-      checks.push(VERSION.of(id).stop(reason, `Upgrade the secondary to ${mine}. It has all the data.`));
-    }
+    const peer: PeerVersion = { role: 'secondary', id, software, apiLevel, unreachableSince };
+    const types = unservedTypes(abilities, await barrier.read(typesInUse));
+    checks.push(
+      types.length > 0
+        ? finding('secondary-too-old', { peer, version, types })
+        : compareVersionsCheck(config, peer),
+    );
   }
   return checks;
 }
@@ -52,54 +43,39 @@ export async function ownVersionCheck(dr: DrContext, readable: boolean): Promise
   const used = readable ? await barrier.read(typesInUse).catch(() => []) : [];
   const facts = servingFacts(dr);
   const { contact, primaryAbilities, primaryApiLevel: apiLevel } = facts.view;
-  const mine = buildOf(config);
-  const gap = unservedMounts(ABILITIES, used);
-  if (gap !== undefined) {
-    const reason = `This cluster runs ${mine}, which cannot serve ${gap}. After a promotion those requests would fail.`;
-    return VERSION.stop(reason, 'Upgrade this cluster. It has all the data.');
-  }
-  if (contact?.software === undefined) return VERSION.go(`This cluster runs ${mine}.`);
+  const version = buildOf(config);
+  const lacking = unservedTypes(ABILITIES, used);
+  if (lacking.length > 0) return finding('too-old', { version, types: lacking });
+  if (contact?.software === undefined) return VERSION.go(`This cluster runs ${version}.`);
   const unreachableSince = isPrimaryReachable(facts) ? undefined : utc(contact.time, facts.now);
-  const check = compareVersionsCheck(config, {
+  const compared = compareVersionsCheck(config, {
     role: 'primary',
     id: '',
     software: contact.software,
     apiLevel,
     unreachableSince,
   });
-  if (primaryAbilities === undefined) return check;
-  const theirs = unservedMounts(primaryAbilities, used);
-  const more = [
-    ...(theirs === undefined ? [] : [`The primary cannot serve ${theirs}.`]),
-    ...(primaryAbilities.format > ABILITIES.format
-      ? [
-          `The primary may store entries in format ${primaryAbilities.format}, which this cluster cannot read: see its readiness.`,
-        ]
-      : []),
-  ];
-  return more.length === 0 ? check : VERSION.warn([check.reason, ...more].join(' '), UPGRADE);
+  if (primaryAbilities === undefined) return compared;
+  const types = unservedTypes(primaryAbilities, used);
+  const format = primaryAbilities.format > ABILITIES.format ? primaryAbilities.format : undefined;
+  return types.length === 0 && format === undefined
+    ? compared
+    : finding('abilities-differ', { compared, types, format });
 }
 
-function describePeerVersion({ role, software, unreachableSince }: PeerVersion): string {
-  return unreachableSince === undefined
-    ? `The ${role} runs ${software}`
-    : `At the last contact, ${unreachableSince}, the ${role} ran ${software}`;
+function compareVersionsCheck(config: ReplicationConfig, peer: PeerVersion): Check {
+  const version = buildOf(config);
+  const both = finding('versions-differ', { peer, version });
+  if (peer.software !== version) return both;
+  if (peer.apiLevel !== undefined && peer.apiLevel !== config.apiLevel)
+    return finding('api-levels-differ', { peer, apiLevel: config.apiLevel });
+  return peer.unreachableSince === undefined
+    ? VERSION.of(peer.id).go(`Both clusters run ${version}.`)
+    : passed(both);
 }
 
-function compareVersionsCheck(config: ReplicationConfig, other: PeerVersion): Check {
-  const mine = buildOf(config);
-  const both = `${describePeerVersion(other)}, and this cluster runs ${mine}.`;
-  if (other.software !== mine) return VERSION.of(other.id).warn(both, UPGRADE);
-  if (other.apiLevel !== undefined && other.apiLevel !== config.apiLevel) {
-    const reason = `The ${other.role} reported the Vault API level ${other.apiLevel}, and this cluster reports ${config.apiLevel}. A failover would change the fields that Terraform sends.`;
-    return VERSION.of(other.id).warn(reason, 'Set the same vault_api_level on all nodes of both clusters.');
-  }
-  return VERSION.of(other.id).go(other.unreachableSince === undefined ? `Both clusters run ${mine}.` : both);
-}
-
-function unservedMounts({ types }: Abilities, used: readonly string[]): string | undefined {
-  const lacking = used.filter((type) => !types.includes(type));
-  return lacking.length === 0 ? undefined : `the mounts of type ${lacking.join(', ')}`;
+function unservedTypes({ types }: Abilities, used: readonly string[]): readonly string[] {
+  return used.filter((type) => !types.includes(type));
 }
 
 /** Lists the mount types. It skips from type to type in the index by type, so the cost does not grow with the number of mounts. */

@@ -1,9 +1,10 @@
 /** The doctor's check for plugins that are in use and not in the catalog, as after a migration. It reads every mount that can have one. */
-import { PLUGINS } from '@holdfast/api/checks';
+
 import type { NodeCheck } from '@holdfast/api/doctor/report';
 import { messageOf } from '@holdfast/api/values';
 import { paceOf } from '../../../base/pace.ts';
 import { whyUnregistered } from '../../../model/mounts/closed.ts';
+import { finding } from '../../../replication/operations/findings/table.ts';
 import type { Core } from '../../kernel/core.ts';
 import { pluginsInUse } from './usage.ts';
 
@@ -12,13 +13,11 @@ export async function unregisteredChecks(core: Core): Promise<readonly NodeCheck
   const checks: NodeCheck[] = [];
   try {
     for (const id of await pluginsInUse(core.store, paceOf(core.env))) {
-      const remedy = await core.store.read((tx) => whyUnregistered(tx, id));
-      if (remedy === undefined) continue;
-      const reason = 'It is in use but not registered, so its mounts or connections are unavailable.';
-      checks.push(PLUGINS.of(`${id.kind} ${id.name}`).warn(reason, remedy));
+      const refusal = await core.store.read((tx) => whyUnregistered(tx, id));
+      if (refusal !== undefined) checks.push(finding('plugin-unregistered', { id, refusal }));
     }
   } catch (failure) {
-    return [PLUGINS.unknown(`The mounts could not be read: ${messageOf(failure)}.`, 'Try again.')];
+    return [finding('mounts-unread', { error: messageOf(failure) })];
   }
   return checks;
 }

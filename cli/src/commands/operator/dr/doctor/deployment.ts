@@ -2,12 +2,12 @@
  * Surveys the deployment for `operator dr doctor`, with a report from every node. A visit is one request for a node's report, with
  * the measured offset of its clock. Requests follow no redirect, so a token is sent only to an address that was verified.
  */
-import { CERTIFICATES, TOKEN } from '@holdfast/api/checks';
+import { finding } from '@holdfast/api/doctor/findings';
 import { authorityOf, type NodeReport } from '@holdfast/api/doctor/report';
 import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { Examiner } from '@holdfast/api/survey/examine';
 import type { Examination, Survey, Visit } from '@holdfast/api/survey/survey';
-import { type Obstacle, obstacle } from '@holdfast/api/survey/token-rule';
+import type { Obstacle } from '@holdfast/api/survey/token-rule';
 import type { Client } from '../../../../client/client.ts';
 import { DR_STATUS } from '../../../../client/dr-status.ts';
 import { ApiError, decodedErrors, TransportError } from '../../../../client/errors.ts';
@@ -64,22 +64,14 @@ function obstacleOf(error: unknown): Obstacle {
   if (!(error instanceof RequestError)) throw error;
   if (error instanceof TransportError) {
     const { reason, tls } = error;
-    if (tls === undefined || tls === 'plain')
-      return obstacle(
-        `The address does not respond: ${reason}.`,
-        'Start the node, or open its API port to this machine.',
-      );
-    const refusal = `The certificate cannot be verified, so no token was sent: ${reason.replace(/.*x509: /, '')}.`;
-    const remedy = 'Install a valid certificate for this name and send SIGHUP, or add its CA to -ca-cert.';
-    return { problem: CERTIFICATES[tls === 'expired' ? 'stop' : 'unknown'](refusal, remedy) };
+    if (tls === undefined || tls === 'plain') return { problem: finding('no-response', { cause: reason }) };
+    const cause = reason.replace(/.*x509: /, '');
+    return {
+      problem: finding(tls === 'expired' ? 'certificate-expired' : 'certificate-unverified', { cause }),
+    };
   }
   const status = error instanceof ApiError ? error.status : undefined;
   const cause =
     error instanceof ApiError ? decodedErrors(error.body)?.join('; ') || `HTTP ${status}` : error.message;
-  if (status === 403) {
-    const remedy =
-      'It must be valid on that cluster, with update and sudo on sys/replication/dr/doctor/*. Check that replication has caught up.';
-    return { problem: TOKEN.unknown('The node refuses the token.', remedy) };
-  }
-  return obstacle(`The node gave no report: ${cause}.`, 'Run "holdfast status" there, and read its log.');
+  return { problem: status === 403 ? finding('token-refused') : finding('no-report', { cause }) };
 }
