@@ -1,6 +1,6 @@
 /**
- * The one scale of severity, for checks, conditions and alerts. Readiness and the doctor show its values as they are. The status
- * and Prometheus have their own spelling of them.
+ * The one scale of severity, for checks, conditions and alerts. Readiness and the doctor show its values as they are. The status,
+ * Prometheus and `operator diagnose` have their own spelling of them.
  */
 
 /** Worst first. `stop`: it fails. `unknown`: it could not be checked. `go`: it passes. `skipped`: the feature is not in use. */
@@ -9,6 +9,7 @@ export type Severity = (typeof SEVERITIES)[number];
 
 export const IN_STATUS = { stop: 'critical', warn: 'warning', unknown: 'unknown', go: 'ok' } as const;
 export const IN_ALERTS = { stop: 'page', warn: 'warn' } as const;
+export const IN_DIAGNOSE = { stop: 'fail', warn: 'warn', go: 'ok', skipped: 'skipped' } as const;
 
 type Rated<State extends Severity = Severity> = { readonly state: State };
 

@@ -127,3 +127,15 @@ export function onHostOf(clusterAddress: string, apiAddress: string): string {
   const port = /:\d+$/.exec(authorityOf(apiAddress))?.[0] ?? '';
   return `${apiAddress.startsWith('http:') ? 'http' : 'https'}://${hostOf(clusterAddress)}${port}`;
 }
+
+/** Returns the API address of a node that `report` lists. One that several nodes share is that of a load balancer. */
+export function nodeAddressOf({ api_address, cluster_address }: NodeAddresses, report: NodeReport): string {
+  const isShared = report.nodes.filter((node) => node.api_address === api_address).length > 1;
+  return api_address === '' || isShared ? onHostOf(cluster_address, report.api_address) : api_address;
+}
+
+/** Returns the API address of a peer and, if it has several nodes, the same port on each of their hosts. */
+export function peerAddressesOf({ api_address, cluster_addresses }: DoctorPeer): readonly string[] {
+  const hosts = cluster_addresses.length > 1 ? cluster_addresses : [];
+  return [api_address, ...hosts.map((at) => onHostOf(at, api_address))];
+}

@@ -21,7 +21,7 @@ import {
   type Survey,
   servingSite,
 } from './survey.ts';
-import { isPortable, type Tokens, tokenFor } from './token-rule.ts';
+import { type Evidence, isPortable, type Tokens, tokenFor } from './token-rule.ts';
 
 /** The `data` of a GET below /v1/. Undefined after a refusal, or without a timely response. */
 export type Read = <T>(path: string, query?: Readonly<Record<string, string>>) => Promise<T | undefined>;
@@ -88,7 +88,7 @@ export async function surveyDeployment(sources: Sources): Promise<Survey> {
     // Without replication the status is Vault's, and has no checks.
     status?.mode === 'disabled' ? read<Readiness>(`${DR}/verdict`) : undefined,
   ]);
-  const { first, onCallToken } = network?.examiner ?? {};
+  const { first, onCallToken, addresses: given = [] } = network?.examiner ?? {};
   const tokens: Tokens = {
     own: network?.token ?? '',
     // Only a report says so outright. A cluster without logins accepts no batch token but a portable one.
@@ -97,8 +97,9 @@ export async function surveyDeployment(sources: Sources): Promise<Survey> {
     issuer: first?.report.cluster_id,
     onCall: onCallToken,
   };
+  const evidence: Evidence = { given, status, reports: [] };
   const readerOf = async (site: Site) =>
-    site.isAsked ? read : network && remoteReader(site, network, status, tokens);
+    site.isAsked ? read : network && remoteReader(site, network, tokens, evidence);
 
   const visit = async (candidate: SiteCandidate): Promise<Site> => {
     const listed = topology?.find(
@@ -118,7 +119,10 @@ export async function surveyDeployment(sources: Sources): Promise<Survey> {
   const sites = await Promise.all(siteCandidates(who, asked, sources).map(visit));
   const survey = { now, asked, isDenied, readsOtherSites: network !== undefined, sites };
   if (network?.examiner)
-    return { ...survey, ...(await examineNodes(sites, network.examiner, tokens, network.isVerified)) };
+    return {
+      ...survey,
+      ...(await examineNodes(sites, network.examiner, tokens, evidence, network.isVerified)),
+    };
 
   const primary = servingSite(sites);
   // The topology has the nodes' health only for a token without a use limit.
@@ -292,25 +296,18 @@ function withStatus(site: Site, status: AnyStatus | undefined): Site {
 }
 
 /** Returns a reader for another site, which sends the token if that may go there. */
-async function remoteReader(
-  site: Site,
-  network: Network,
-  status: AnyStatus | undefined,
-  tokens: Tokens,
-): Promise<Read> {
+async function remoteReader(site: Site, network: Network, tokens: Tokens, evidence: Evidence): Promise<Read> {
   const address = addressOf(site);
-  // A revoked secondary and a replaced primary are no longer trusted with a token.
-  const enrolled = status?.secondaries?.filter(({ node_id }) => status.known_secondaries?.includes(node_id));
-  const links = site.state === 'serving' ? status?.primaries : site.state === 'standby' ? enrolled : [];
   const token = await tokenFor(
     {
-      isConfirmed: (links ?? []).some(({ api_address }) => api_address === address),
-      hasLeft: site.state === 'left',
+      address,
+      state: site.state,
       isVerified: network.isVerified(address),
       clusterIds: [site.cluster_id],
       health: async () => site.nodes.find((node) => node.api_address === address) ?? nodeHealthOf(address),
     },
     tokens,
+    evidence,
   );
   return network.at(address, typeof token === 'string' ? token : '');
 }

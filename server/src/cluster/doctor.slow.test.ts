@@ -6,10 +6,12 @@ import { test } from 'node:test';
 import { NODES } from '@holdfast/api/checks';
 import { assessDeployment } from '@holdfast/api/doctor/assess';
 import type { AnyStatus } from '@holdfast/api/dr-status';
+import type { Readiness } from '@holdfast/api/failover';
 import { nodeHealthOf } from '@holdfast/api/node-health';
 import { ON_CALL_POLICY } from '@holdfast/api/operator-policies';
 import { summarize } from '@holdfast/api/summary/summarize';
 import type { Examiner } from '@holdfast/api/survey/examine';
+import { addressOf, checksOf } from '@holdfast/api/survey/survey';
 import { type Read, surveyDeployment } from '@holdfast/api/survey/walk';
 import type { Destination } from '@holdfast/core/backup/deps';
 import { scheduleCheck } from '@holdfast/core/backup/doctor-checks';
@@ -264,6 +266,18 @@ test('the doctor checks every node of both sites', async (t) => {
           .join(' '),
         ALL,
       );
+    }
+  });
+
+  await t.test('the survey has the checks that the readiness of each site reports', async () => {
+    const findingsIn = (checks: Readiness['checks'] = []) =>
+      checks.map(({ name, subject, state, code, remedy }) => ({ name, subject, state, code, remedy }));
+    const { sites } = await survey(a.active()?.name ?? assert.fail(), onCall);
+    assert.equal(sites.length, 2);
+    for (const site of sites) {
+      const readiness = await readerAt(addressOf(site), onCall)<Readiness>(`${DR}/verdict`);
+      assert.ok(readiness?.checks.length);
+      assert.deepEqual(findingsIn(checksOf(site)), findingsIn(readiness.checks));
     }
   });
 

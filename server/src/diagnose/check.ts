@@ -1,10 +1,12 @@
 /** The results of `operator diagnose`: a tree of checks, in which each has the worst status of itself and its children. */
+import { IN_DIAGNOSE, worstOf } from '@holdfast/api/severity';
 import { messageOf } from '@holdfast/api/values';
 import type { Log } from '@holdfast/core/base/env';
 import { orAborted } from '@holdfast/core/base/scope';
 import { ConfigError } from '../config/findings.ts';
 
-export type Status = 'ok' | 'warn' | 'fail' | 'skipped';
+type State = keyof typeof IN_DIAGNOSE;
+export type Status = (typeof IN_DIAGNOSE)[State];
 
 export type CheckResult = {
   readonly time: string;
@@ -32,7 +34,7 @@ export class Check {
   readonly #messages: string[] = [];
   readonly #warnings = new Set<string>();
   readonly #children: Check[] = [];
-  #status: Exclude<Status, 'warn'> = 'ok';
+  #own: Exclude<State, 'warn'> = 'go';
   #ended: number | undefined;
 
   /** A log for the server's own code. Its warnings become warnings of this check. */
@@ -64,12 +66,12 @@ export class Check {
   }
 
   fail(message: string): undefined {
-    this.#status = 'fail';
+    this.#own = 'stop';
     this.note(message);
   }
 
   skip(reason: string): undefined {
-    this.#status = 'skipped';
+    this.#own = 'skipped';
     this.note(reason);
   }
 
@@ -90,17 +92,22 @@ export class Check {
     }
   }
 
+  /** The worst of its own state, its warnings and its children. */
+  get state(): State {
+    const warnings = this.#warnings.size > 0 ? [{ state: 'warn' } as const] : [];
+    const worst = worstOf<State>([{ state: this.#own }, ...warnings, ...this.#children]);
+    return worst === 'go' ? this.#own : worst;
+  }
+
   result(): CheckResult {
-    const children = this.#children.map((child) => child.result());
-    const found = [this.#status, this.#warnings.size > 0 && 'warn', ...children.map(({ status }) => status)];
     return {
       time: this.#began.toISOString(),
       name: this.#name,
-      status: (['fail', 'warn'] as const).find((status) => found.includes(status)) ?? this.#status,
+      status: IN_DIAGNOSE[this.state],
       message: this.#messages.join('\n'),
       warnings: [...this.#warnings],
       tookMs: (this.#ended ?? Date.now()) - this.#began.getTime(),
-      children,
+      children: this.#children.map((child) => child.result()),
     };
   }
 }

@@ -137,6 +137,24 @@ test('the token goes to no other cluster, and follows no redirect', async (t) =>
   );
 });
 
+test('a node that only the survey names is examined, once a link has confirmed its address', async (t) => {
+  const { one, report, doctor } = await cluster(t);
+  await using other = await fakeServer();
+  const b = { cluster_id: 'b', cluster_name: 'b', api_address: other.address };
+  const clusters = [{ ...b, state: 'standby' }];
+  const peers = [{ ...b, api_address: 'https://b.test', cluster_addresses: [], authenticated: false }];
+  one.answer('GET /v1/sys/replication/dr/serving', json({ data: { clusters } }));
+  one.answer(`${DOCTOR}/node`, report(0, { peers }));
+  other.answer(HEALTH, json({ sealed: false, cluster_id: 'b', replication_dr_mode: 'secondary' }, 472));
+  other.answer(`${DOCTOR}/node`, report(0, { ...b, role: 'secondary', nodes: [] }));
+  const status = { mode: 'primary', secondaries: [{ node_id: 'b', api_address: other.address }] };
+  one.answer(STATUS, json({ data: { ...status, known_secondaries: [] } }));
+  assert.match(await doctor(), /No replication link has confirmed/);
+  assert.doesNotMatch(JSON.stringify(other.takeAsked()), /on-call/);
+  one.answer(STATUS, json({ data: { ...status, known_secondaries: ['b'] } }));
+  assert.match(await doctor(), / b secondary, active /);
+});
+
 test('a header goes only to the address that the operator gave', async (t) => {
   const { one, two, report, doctor } = await cluster(t);
   await using balancer = await fakeServer();

@@ -3,6 +3,7 @@
  * the checks that both ports share.
  */
 
+import type { Severity } from '@holdfast/api/severity';
 import { utc } from '@holdfast/api/time';
 import type { Handshake, Trace, TraceFailure } from './prober.ts';
 
@@ -20,7 +21,7 @@ export type Hop = (typeof HOPS)[Port][number];
 
 /** The result of checking one hop. `go` means pass, and `stop` means fail. */
 export type Finding = {
-  readonly state: 'go' | 'warn' | 'stop' | 'skipped';
+  readonly state: Exclude<Severity, 'unknown'>;
   readonly reason: string;
   readonly remedy: string;
   readonly code?: 'mtu-black-hole';
