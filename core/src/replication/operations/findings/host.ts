@@ -22,12 +22,6 @@ type Validity = { listener: string; ms: number };
 type RaftHealth = { tolerance: number };
 type RaftNode = { id: string; problem?: keyof typeof RAFT_PROBLEMS | undefined };
 
-export const DAMAGE: Words = {
-  code: 'damage',
-  reason: 'The stored data is damaged.',
-  remedy:
-    'It is repaired automatically from a connected cluster or a backup. If this persists, run merkle-check, and use an intact cluster or restore a backup.',
-};
 const AUDIT_EFFECTS = {
   none: 'No other device works, so every request would fail after a promotion.',
   filtered: 'Only devices with a filter work, so all other requests would fail after a promotion.',
@@ -76,7 +70,12 @@ export const HOST_FINDINGS = {
   'disk-filling': DISK.warn(diskSpace),
   'disk-full': DISK.stop(diskSpace),
 
-  damaged: STORAGE.stop(() => DAMAGE),
+  damaged: STORAGE.stop(() => ({
+    code: 'damage',
+    reason: 'The stored data is damaged.',
+    remedy:
+      'It is repaired automatically from a connected cluster or a backup. If this persists, run merkle-check, and use an intact cluster or restore a backup.',
+  })),
   'storage-unreadable': STORAGE.stop(() => ({ reason: 'The storage cannot be read.', remedy: CHECK_DISK })),
   'apply-fails': STORAGE.stop(({ records, failure }: { records: number; failure: string }) => ({
     reason: `A promotion must first apply ${walEntries(records)}, and that fails: ${failure}.`,

@@ -9,7 +9,6 @@ import {
   LINK,
   MOUNTS,
   PARTIAL,
-  STORAGE,
   VERSION,
   type Words,
 } from '@holdfast/api/checks';
@@ -17,7 +16,6 @@ import { counted } from '@holdfast/api/counted';
 import { RETAINED_REMEDY, RETAINED_TEXT, type RetainedKind } from '@holdfast/api/performance-status';
 import { PERFORMANCE_TEXT } from '../../performance/texts.ts';
 import { durationText } from '../../skeleton/words.ts';
-import { DAMAGE } from './host.ts';
 import { UPGRADE } from './replication.ts';
 
 type Peer = { subject: string };
@@ -99,7 +97,6 @@ export const PERFORMANCE_FINDINGS = {
   })),
   'performance-audit-fails': AUDIT.warn(auditFailure),
   'performance-every-audit-fails': AUDIT.stop(auditFailure),
-  'performance-damaged': STORAGE.warn(() => DAMAGE),
 
   'mounts-filtered': FILTER.stop(({ count }: { count: number }) => ({
     reason: `A paths filter keeps ${counted(count, 'shared mount')} from this cluster.`,

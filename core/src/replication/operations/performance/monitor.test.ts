@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../base/bytes.ts';
+import { testDevice } from '../../../model/audit/testing/device.ts';
 import type { Json } from '../../../model/logical/request.ts';
 import { performanceStatus, Regions } from '../../../testing/regions.ts';
 import { DR, PERFORMANCE, type Site } from '../../../testing/sites.ts';
@@ -93,10 +94,13 @@ test('recover, reindex and merkle-check work without DR, and a secondary repairs
   await regions.inStep(a, b);
   const [key] = [...b.disk.rows.entries('g/', 'g0')].find(([row]) => /shared\/.*\/kept$/.test(row)) ?? [];
   assert.ok(key !== undefined);
+  regions.openAuditDevice = async () => testDevice(async () => undefined);
+  await b.write('sys/audit/file', { type: 'file', local: true, options: { file_path: '/audit.log' } });
   b.disk.rows.set(key, utf8('damaged'));
   const checked = await regions.settle(b.write('sys/replication/merkle-check'));
   assert.match(checked.text('warnings'), /fetched from the primary/);
   assert.equal(checked.at('data.merkle_corruption_report.corrupted_root'), true);
+  assert.ok((await findings(b)).includes('storage stop'));
   await clock.advance(3000);
   await regions.inStep(a, b);
   assert.equal((await b.read('sys/policy/kept')).at('data.rules'), '#');

@@ -191,9 +191,7 @@ function hostChecks(
     ...(audit.length === 0 ? [AUDIT.go('No audit device is enabled.')] : []),
     ...(conflicts.length === 0 ? [MOUNTS.go('No local mount hides a shared one.')] : conflicts),
     ...(status.retained ?? []).map((item) => finding('data-retained', item)),
-    status.corrupted_merkle_tree
-      ? finding(allFail ? 'damaged' : 'performance-damaged')
-      : STORAGE.go('No Merkle check has found corruption.'),
+    status.corrupted_merkle_tree ? finding('damaged') : STORAGE.go('No Merkle check has found corruption.'),
   ];
 }
 
