@@ -94,13 +94,10 @@ test('recover, reindex and merkle-check work without DR, and a secondary repairs
   await regions.inStep(a, b);
   const [key] = [...b.disk.rows.entries('g/', 'g0')].find(([row]) => /shared\/.*\/kept$/.test(row)) ?? [];
   assert.ok(key !== undefined);
-  regions.openAuditDevice = async () => testDevice(async () => undefined);
-  await b.write('sys/audit/file', { type: 'file', local: true, options: { file_path: '/audit.log' } });
   b.disk.rows.set(key, utf8('damaged'));
   const checked = await regions.settle(b.write('sys/replication/merkle-check'));
   assert.match(checked.text('warnings'), /fetched from the primary/);
   assert.equal(checked.at('data.merkle_corruption_report.corrupted_root'), true);
-  assert.ok((await findings(b)).includes('storage stop'));
   await clock.advance(3000);
   await regions.inStep(a, b);
   assert.equal((await b.read('sys/policy/kept')).at('data.rules'), '#');
@@ -108,6 +105,20 @@ test('recover, reindex and merkle-check work without DR, and a secondary repairs
   const status = await performanceStatus(b);
   assert.deepEqual([status('corrupted_merkle_tree'), status('stranded_sets')], [false, 0]);
   assert.match(String(status('merkle_root')), /^[0-9a-f]{40}$/);
+});
+
+test('a damaged secondary that cannot repair itself is not ready for a promotion', async () => {
+  const { regions, a, b, clock } = await Regions.joined((a) => a.write('sys/policy/kept', { policy: '#' }));
+  regions.openAuditDevice = async () => testDevice(async () => undefined);
+  await b.write('sys/audit/file', { type: 'file', local: true, options: { file_path: '/audit.log' } });
+  regions.network.cut(a.address, b.address);
+  const [key] = [...b.disk.rows.entries('g/', 'g0')].find(([row]) => /shared\/.*\/kept$/.test(row)) ?? [];
+  assert.ok(key !== undefined);
+  b.disk.rows.set(key, utf8('damaged'));
+  await regions.settle(b.write('sys/replication/merkle-check'));
+  await clock.advance(1100);
+  assert.ok((await findings(b)).includes('storage stop'));
+  assert.equal((await verdict(b)).at('data.can_take_over'), false);
 });
 
 test('the doctor checks the performance link before and after enabling, and spends no token', async () => {
