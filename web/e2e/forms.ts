@@ -83,6 +83,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
   'identity/create.tsx': { screens: ['group-create'], valid: { Name: 'other' } },
   'identity/group-members.tsx': { screens: ['namespace-group-create'], valid: { Name: 'other' } },
   'identity/member.tsx': { screens: ['entity-edit', 'group-edit'] },
+  'leases/lease-actions.tsx': { screens: ['lease-renew-dialog'], unguarded: 'a dialog' },
   'leases/lease.tsx': { screens: ['lease-renew-dialog'], unguarded: 'a dialog' },
   'leases/leases.tsx': { screens: ['leases'], sendsNothing: true },
   'mfa/enforcement.tsx': { screens: ['mfa-enforcement-create'], valid: { Name: 'other' } },
@@ -222,7 +223,7 @@ export const FORMS: Readonly<Record<string, FormsOfFile>> = {
 
 /** What a person can type into, and the parts of pages that consist of it. */
 const FIELDS =
-  /<(?:TextField|SecretField|TextArea|PairRows|OpenByName|PgpKeyField|FormFields|EndpointForm|CheckedForm|SecretArea|CodeEditor|SecretForm|SettingsCard|PolicyForm|OperationTokenField|TokenField|input|textarea)\b/;
+  /<(?:TextField|SecretField|TextArea|PairRows|OpenByName|PgpKeyField|FormFields|EndpointForm|EndpointCard|LeaseActions|PastedToken|CheckedForm|SecretArea|CodeEditor|SecretForm|SettingsCard|PolicyForm|OperationTokenField|TokenField|input|textarea)\b/;
 
 /** Files below `src/pages` that hold fields. */
 export function filesWithFields(): readonly string[] {
