@@ -106,8 +106,11 @@ async function unseal(sample: Sample, address: string): Promise<Server> {
 
 async function assertData(server: Server): Promise<void> {
   const { held, read, write } = server;
-  for (const [path, before] of Object.entries(held.reads))
+  for (const [path, before] of Object.entries<AnyJson>(held.reads)) {
+    // Whether a plugin runs is not stored: the revocation of its expired lease starts it at some moment.
+    if (path.startsWith('sys/plugins/catalog/')) delete before.state;
     assert.partialDeepStrictEqual(await read(path), before, path);
+  }
   for (const { auth } of [
     await write('auth/userpass/login/ann', { password: 's3cret' }),
     await write('auth/approle/login', { role_id: 'app', secret_id: 'kept' }),
