@@ -24,11 +24,11 @@ const SLOW_FILES_A_PROCESS = 24;
 /** These rebuild the program that all others run, or flood a whole deployment. */
 const ALONE = /^(?:packaging\/proof\/packages\.|tools\/demo\/|tests\/overload\/proof\/)/;
 /**
- * Tests with several nodes, network faults or load. The gate runs them alone, because slow tests use the CPU time that they leave,
- * and give way to an election or a health check. The proof has no slow tests, and could not end in time with idle cores.
+ * Tests of packaging, or with several nodes, network faults or load. The gate runs them alone, because slow tests use the CPU time
+ * that they leave, and give way to an election or a health check. The proof has no slow tests, and no time for idle cores.
  */
 const ALONE_IN_GATE =
-  /^tests\/.*\b(?:nodes|(?<!proof\/)hosts|failures|chaos|lifecycle|overload|production|release|plugins)\/|\/raft\/member\//;
+  /^tests\/.*\b(?:nodes|(?<!proof\/)hosts|failures|chaos|lifecycle|overload|production|release|plugins)\/|^packaging\/|\/raft\/member\//;
 
 export function scheduleOf(files: readonly string[], purpose: Purpose): Schedule {
   const { unit = [], slow = [], system = [] } = Object.groupBy(longestFirst(files), tierOf);
