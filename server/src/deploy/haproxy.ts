@@ -58,6 +58,9 @@ const newestEpochOnly = (checks: number) => `  # Until then, a primary with a lo
 const REPLICATED_ONLY = `
   http-check expect on-error "DR replication is disabled" rstring '"replication_dr_mode":"(primary|secondary)"'`;
 
+/** A former primary may pass its first check, before the newer one has answered. It fails the next two within 1.5 s. */
+const FIRST_CHECKS_MS = 2000;
+
 export function haproxyConfig(description: Description): string {
   const { sites, loadBalancers, publicAddr } = description;
   const name = publicHost(description);
@@ -89,7 +92,7 @@ ${servers.join('\n')}`;
 global
   set-var proc.newest int(0)
   default-path config
-  # Until its first check, every node counts as healthy.
+  set-var proc.started date(0,ms)
   max-spread-checks 50ms
   log stdout format short daemon notice
   presetenv HOLDFAST_BIND ${hostPortText({ host: bound, port })}
@@ -120,6 +123,11 @@ defaults
 
 frontend holdfast
   bind "$HOLDFAST_BIND"
+  # After a start or a reload every node counts as healthy, so the first clients wait for the checks.
+  acl checked date(0,ms),sub(proc.started) ge ${FIRST_CHECKS_MS}
+  acl clock-set-back date(0,ms),sub(proc.started) lt 0
+  tcp-request inspect-delay ${FIRST_CHECKS_MS}ms
+  tcp-request content accept if checked || clock-set-back || WAIT_END
   use_backend active if { nbsrv(active) gt 0 }
   use_backend standby if { nbsrv(standby) gt 0 }
   default_backend fallback

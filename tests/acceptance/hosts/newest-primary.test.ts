@@ -65,6 +65,14 @@ test('HAProxy avoids a former primary that was never fenced, until the newer one
     await pause(100);
   }
 
+  const afterStart = await balance(t, [a, b]);
+  let names: (string | undefined)[] = [];
+  await until('a new HAProxy listens', async () => {
+    names = await Promise.all(Array.from({ length: 6 }, afterStart));
+    return !names.includes(undefined);
+  });
+  assert.deepEqual(new Set(names), new Set([b.node.name]), 'its first clients');
+
   await b.node.stop('SIGKILL');
   await until('clients reach the only primary', async () => (await reached()) === a.node.name);
 });
@@ -73,7 +81,7 @@ test('HAProxy keeps serving a cluster on which DR replication is enabled, disabl
   const [a, stopped] = await Promise.all([startSite(t, 'a'), startSite(t, 'stopped')]);
   await stopped.node.stop();
   const reached = await balance(t, [a, stopped]);
-  // At first every node counts as healthy. The cluster then passes several checks without an epoch.
+  // The cluster passes several checks without an epoch.
   await pause(4000);
   await until('clients reach the only cluster', async () => (await reached()) === a.node.name);
   for (const command of ['enable', 'disable', 'enable']) {
@@ -89,11 +97,8 @@ test('HAProxy prefers the primary to a new cluster, and keeps it when its replic
   const [a, rebuilt] = await Promise.all([startSite(t, 'a'), startSite(t, 'rebuilt')]);
   await a.must('POST', 'sys/replication/dr/primary/enable');
   const reached = await balance(t, [a, rebuilt]);
-  let inARow = 0;
-  await until('only the primary gets clients', async () => {
-    inARow = (await reached()) === a.node.name ? inARow + 1 : 0;
-    return inARow === 10;
-  });
+  await until('HAProxy listens', async () => (await reached()) !== undefined);
+  for (let count = 0; count < 10; count += 1) assert.equal(await reached(), a.node.name);
 
   await rebuilt.node.stop();
   await a.must('POST', 'sys/replication/dr/primary/disable');
