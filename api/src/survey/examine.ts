@@ -46,7 +46,7 @@ export async function examineNodes(
   sites: readonly Site[],
   examiner: Examiner,
   tokens: Tokens,
-  evidence: Evidence,
+  status: Evidence['status'],
   isVerified: (address: string) => boolean,
 ): Promise<Examination> {
   const visits = [examiner.first];
@@ -66,7 +66,7 @@ export async function examineNodes(
         health: () => examiner.health(address),
       },
       tokens,
-      { ...evidence, reports: reports() },
+      { given: examiner.addresses, status, reports: reports() },
     );
     const found = typeof token === 'string' ? await examiner.report(address, token) : token;
     obstacles.set(address, 'problem' in found ? found : undefined);

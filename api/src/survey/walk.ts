@@ -88,7 +88,7 @@ export async function surveyDeployment(sources: Sources): Promise<Survey> {
     // Without replication the status is Vault's, and has no checks.
     status?.mode === 'disabled' ? read<Readiness>(`${DR}/verdict`) : undefined,
   ]);
-  const { first, onCallToken, addresses: given = [] } = network?.examiner ?? {};
+  const { first, onCallToken } = network?.examiner ?? {};
   const tokens: Tokens = {
     own: network?.token ?? '',
     // Only a report says so outright. A cluster without logins accepts no batch token but a portable one.
@@ -97,7 +97,8 @@ export async function surveyDeployment(sources: Sources): Promise<Survey> {
     issuer: first?.report.cluster_id,
     onCall: onCallToken,
   };
-  const evidence: Evidence = { given, status, reports: [] };
+  // The operator's addresses count only for the doctor's reports, which know the clusters that are still enrolled.
+  const evidence: Evidence = { given: [], status, reports: [] };
   const readerOf = async (site: Site) =>
     site.isAsked ? read : network && remoteReader(site, network, tokens, evidence);
 
@@ -121,7 +122,7 @@ export async function surveyDeployment(sources: Sources): Promise<Survey> {
   if (network?.examiner)
     return {
       ...survey,
-      ...(await examineNodes(sites, network.examiner, tokens, evidence, network.isVerified)),
+      ...(await examineNodes(sites, network.examiner, tokens, status, network.isVerified)),
     };
 
   const primary = servingSite(sites);

@@ -200,7 +200,10 @@ test('the doctor checks every node of both sites', async (t) => {
         hasBatchToken: token.startsWith('hvb.'),
         isVerified: () => true,
         health: healthOf,
-        at: readerAt,
+        at(address, sent) {
+          if (sent === token) gotToken.add(nodeAt(address).name);
+          return readerAt(address, sent);
+        },
         examiner,
       },
     });
@@ -208,7 +211,7 @@ test('the doctor checks every node of both sites', async (t) => {
   /** The findings as lines, except those of readiness: these clusters have had no drill. */
   const doctor = async (
     planted: typeof faults = {},
-    { at = 'a2', token = onCall, onCallToken = '' } = {},
+    { at = 'a2', token = onCall, onCallToken = '', addresses = [] as string[] } = {},
   ) => {
     faults = planted;
     gotToken.clear();
@@ -235,7 +238,7 @@ test('the doctor checks every node of both sites', async (t) => {
     };
     const first = await reach.report(at, token);
     assert.ok('report' in first);
-    const report = assessDeployment(await survey(at, token, { ...reach, first, onCallToken, addresses: [] }));
+    const report = assessDeployment(await survey(at, token, { ...reach, first, onCallToken, addresses }));
     faults = {};
     for (const { remedy } of report.findings) assert.notEqual(remedy, '');
     const lines = report.findings
@@ -413,10 +416,15 @@ test('the doctor checks every node of both sites', async (t) => {
     await b.settle(b.ask(nodeAt('b3'), 'update', 'sys/seal', {}, onCall));
     await finds(/unknown nodes\(\) b3: The node is sealed/);
     assert.ok(!gotToken.has('b3'));
+    const named = (await survey('a2', onCall)).sites.flatMap(({ nodes }) =>
+      nodes.map((one) => one.api_address),
+    );
     await write(a, `${DR}/primary/revoke-secondary`, { id: 'b' });
     await replicated();
-    await doctor();
-    assert.deepEqual([...gotToken].sort(), ['a1', 'a2', 'a3']);
+    for (const addresses of [[], named]) {
+      await doctor({}, { addresses });
+      assert.deepEqual([...gotToken].sort(), ['a1', 'a2', 'a3']);
+    }
   });
 
   await t.test('a secondary that has left gets no token, and nobody is told to start it', async () => {
