@@ -4,7 +4,8 @@
  */
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { pem, pemBlocks, pemText } from '@holdfast/api/pem';
+import { pem, pemBlocks, pkcs7Pem } from '@holdfast/api/pem';
+import { decodeLeniently } from '@holdfast/api/text';
 import type { Variables } from './proxy.ts';
 
 /** The bundles of Debian, Red Hat, SUSE and Alpine. */
@@ -66,7 +67,11 @@ function* sources({ SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS }: Variable
     ...(NODE_EXTRA_CA_CERTS ? [NODE_EXTRA_CA_CERTS] : []),
     ...(SSL_CERT_DIR || FOLDERS).split(':').flatMap(filesIn),
   ]);
-  for (const file of files) yield ifReadable(() => pemText(readFileSync(file))) ?? '';
+  // As in Go, a block that cannot be read does not cost the machine the other CAs of its file.
+  for (const file of files) {
+    const bytes = ifReadable(() => readFileSync(file));
+    if (bytes) yield pkcs7Pem(bytes) ?? decodeLeniently(bytes);
+  }
 }
 
 /** Lists a folder without OpenSSL's hashed names, which are links within the folder. */

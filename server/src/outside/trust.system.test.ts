@@ -283,7 +283,9 @@ test('SSL_CERT_DIR is a list of folders, and a CA path has subfolders', async ()
   const found = await readSystemCas({
     SSL_CERT_FILE: home.write(
       'file',
-      root.pem + stranger.pem.replaceAll('CERTIFICATE', 'TRUSTED CERTIFICATE'),
+      root.pem +
+        stranger.pem.replaceAll('CERTIFICATE', 'TRUSTED CERTIFICATE') +
+        Buffer.from(stranger.pem, 'utf16le').toString(),
     ),
     SSL_CERT_DIR: [join(home.path, 'none'), ...folders].join(':'),
   });
