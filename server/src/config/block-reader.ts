@@ -5,16 +5,15 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { pemText } from '@holdfast/api/pem';
 import { didYouMean } from '@holdfast/api/suggest';
-import { parseBool, undefinedOnError } from '@holdfast/api/values';
+import { parseBool } from '@holdfast/api/values';
 import type { HclItem, HclObject, HclValue } from '@holdfast/core/base/hcl/ast';
 import { HclError } from '@holdfast/core/base/hcl/ast';
 import { type Block, blocks, toPlainJson } from '@holdfast/core/base/hcl/blocks';
 import { parseHcl } from '@holdfast/core/base/hcl/parse';
 import { parseDuration } from '@holdfast/core/base/time';
 import { type Findings, type Positioned, type SourcePosition, sourcePosition } from './findings.ts';
-import { type References, resolveReference } from './references.ts';
+import { NOT_TEXT, type References, resolveReference, secretText } from './references.ts';
 
 /** A secret setting. `file` is set if the value came from a `file://` reference. */
 export type Secret = Positioned<string> & { readonly file?: string | undefined };
@@ -93,7 +92,7 @@ export class BlockReader {
       if (found.file !== undefined) this.#references?.files.add(found.file);
       return { value, place, file: found.file };
     }
-    const flaw = value === '' ? 'empty' : 'neither UTF-8 nor UTF-16 with a byte-order mark';
+    const flaw = value === '' ? 'empty' : NOT_TEXT;
     const problem = `"${name}"${this.#where} ${found.kind === 'value' ? `refers to a value that is ${flaw}` : found.problem}`;
     if (kind === 'url') {
       this.findings.problem(place, problem);
@@ -353,10 +352,4 @@ function describe(item: HclItem): string {
   const text = scalarText(item.value);
   if (text === undefined) return item.value.kind === 'list' ? 'a list' : 'an object';
   return item.value.kind === 'string' ? JSON.stringify(text) : text;
-}
-
-/** Decodes a secret. Undefined if it is not text, and so would be used with other characters. A PEM key may have any comments. */
-function secretText(bytes: Buffer): string | undefined {
-  const text = undefinedOnError(() => pemText(bytes).trim());
-  return text?.includes('-----BEGIN ') || !/[\0\uFFFD]/.test(text ?? '') ? text : undefined;
 }

@@ -3,7 +3,8 @@
  * secret.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { messageOf } from '@holdfast/api/values';
+import { pemText } from '@holdfast/api/pem';
+import { messageOf, undefinedOnError } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
 
 /** `problem` continues a sentence that begins with the name of the setting. */
@@ -49,4 +50,12 @@ export function readSecretFile(file: string): Resolved {
     const shown = file.length > SHOWN_PATH_CHARACTERS_MAX ? reason.split(':')[0] : reason;
     return { kind: 'problem', problem: `names a file that cannot be read: ${shown}`, lacksFile: true };
   }
+}
+
+export const NOT_TEXT = 'neither UTF-8 nor UTF-16 with a byte-order mark';
+
+/** Decodes a secret. Undefined if it is not text, and so would be used with other characters. A PEM key may have any comments. */
+export function secretText(bytes: Buffer): string | undefined {
+  const text = undefinedOnError(() => pemText(bytes).trim());
+  return text?.includes('-----BEGIN ') || !/[\0\uFFFD]/.test(text ?? '') ? text : undefined;
 }

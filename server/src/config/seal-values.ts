@@ -1,11 +1,10 @@
 /** The values of one seal, from its stanza and the environment. No message repeats the value of a secret. */
 
 import { createHash } from 'node:crypto';
-import { withoutBom } from '@holdfast/api/text';
 import { parseBool } from '@holdfast/api/values';
 import type { Environment } from './assemble.ts';
 import type { Positioned } from './findings.ts';
-import { type Resolved, readSecretFile, resolveReference } from './references.ts';
+import { NOT_TEXT, type Resolved, readSecretFile, resolveReference, secretText } from './references.ts';
 
 export type SealSetting = {
   /** Its environment variables. The first that is set wins. */
@@ -55,7 +54,8 @@ export class SealValues<Name extends string> {
   }
 
   text(name: Name): string | undefined {
-    return withoutBom(this.bytes(name)?.toString() ?? '').trim() || undefined;
+    const bytes = this.bytes(name);
+    return bytes && ((secretText(bytes) ?? this.problem(name, `is ${NOT_TEXT}`)) || undefined);
   }
 
   /** Reads a required value. Returns '' after a problem. */

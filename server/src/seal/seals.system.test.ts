@@ -92,7 +92,9 @@ test('the check uses what the files of a seal hold now', async (t) => {
   const wrapped = await seal.wrap();
   home.write('namespace', 'wrong');
   assert.equal((await seal.check(wrapped)).keyId, undefined);
-  home.write('namespace', 'right');
+  writeFileSync(join(home.path, 'namespace'), 'right', 'utf16le');
+  assert.match(String((await seal.check(wrapped)).error), /"namespace" is neither UTF-8 nor UTF-16 with a/);
+  writeFileSync(join(home.path, 'namespace'), '\uFEFFright\r\n', 'utf16le');
   assert.equal((await seal.check(wrapped)).error, undefined);
   rmSync(join(home.path, 'token'));
   assert.match(String((await seal.check(wrapped)).error), /"token" names a file that cannot be read/);
