@@ -29,12 +29,12 @@ test('the manual quotes no text that the sources lack', () => {
   assert.deepEqual(staleTexts(read('docs/errors.md'), sources), []);
 });
 
-test('in the manual, only the upgrade page and decision records name an earlier release', () => {
+test('in the manual, only the upgrade page names an earlier release', () => {
   const sample = 'Since 0.1.0 and 0.1.x, but not 0.2.0, 0.1 s, 10.0.1.0 or `format 0.1.0`.';
   assert.deepEqual(earlierReleasesIn(sample, '## 0.2.0\n\n## 0.1.0\n'), ['0.1.0', '0.1.x']);
   const changelog = read('CHANGELOG.md');
   const found = allPages()
-    .filter(({ path }) => /^(?:README|SECURITY|docs\/(?!upgrading|decisions))/.test(path))
+    .filter(({ path }) => /^(?:README|SECURITY|docs\/(?!upgrading))/.test(path))
     .flatMap(({ path, text }) => earlierReleasesIn(text, changelog).map((version) => `${path}: ${version}`));
   assert.deepEqual(found, [], 'describe the present here, and the earlier release in docs/upgrading.md');
 });

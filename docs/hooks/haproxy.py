@@ -78,7 +78,7 @@ is_test = event["type"] == "test"
 # A test asks whether the next promotion would be accepted.
 epoch = event["epoch"] + is_test
 wanted = epoch * 100 + site
-# Without the time of the epoch, that of the event counts.
+# A test on a node that has just become active may lack the time of the epoch.
 began = event.get("epoch_time_ms") or int(datetime.fromisoformat(event["timestamp"][:19] + "+00:00").timestamp() * 1000)
 is_restore = event.get("restored") and began > newest
 is_repeat = wanted == stored and not is_test

@@ -69,7 +69,7 @@ if ((spec.type === 'ExternalName') !== (value === undefined))
   fail(`"${target}" is no target for a Service of the type ${spec.type}`);
 const epoch = Number(annotations[EPOCH] ?? 0);
 const [newest, restored] = ((epoch > 0 && annotations[TIMES]) || '0 0').split(' ').map(Number);
-// Without the time of the epoch, that of the event counts.
+// A test on a node that has just become active may lack the time of the epoch.
 const began = event.epoch_time_ms || Date.parse(event.timestamp);
 const isRestore = event.restored && began > newest;
 const isRepeat = epoch === event.epoch && annotations[CLUSTER] === event.cluster_id;

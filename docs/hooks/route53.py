@@ -80,7 +80,7 @@ stored, times = read(EPOCH_NAME, "TXT"), read(TIMES_NAME, "TXT")
 epoch, cluster = words(stored) if stored else (0, "none")
 newest, restored = map(int, words(times)) if stored and times else (0, 0)
 is_test = event["type"] == "test"
-# Without the time of the epoch, that of the event counts.
+# A test on a node that has just become active may lack the time of the epoch.
 began = event.get("epoch_time_ms") or int(datetime.fromisoformat(event["timestamp"][:19] + "+00:00").timestamp() * 1000)
 is_restore = event.get("restored") and began > newest
 if (int(epoch), cluster) == (event["epoch"], event["cluster_id"]) and not is_test and not is_restore:

@@ -16,9 +16,10 @@ export async function followsTheHighestEpoch(
 ): Promise<void> {
   const began = (ms: number, restored = false) => ({ epoch_time_ms: BEGAN_MS + ms, restored });
   for (const [site, type, epoch, origin, isAccepted, primary] of [
-    // An older server sends no origin.
-    ['a', 'dr.promote', 9, {}, true, 'a'],
+    ['a', 'dr.promote', 9, began(9), true, 'a'],
     ['b', 'dr.promote', 10, began(10), true, 'b'],
+    // A node that has not opened its journal yet.
+    ['a', 'test', 10, {}, true, 'b'],
     ['a', 'dr.promote', 9, began(11), false, 'b'],
     ['a', 'test', 10, began(10), true, 'b'],
     ['a', 'test', 9, began(9), false, 'b'],

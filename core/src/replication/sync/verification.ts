@@ -1,8 +1,7 @@
 /**
  * After a Merkle sync, a secondary asks its primary to verify its own stored data. The secondary's pings carry a request number,
  * and the primary's pongs repeat it once an integrity check that began after the request has passed. `adoptedAt` is the WAL index
- * at which the primary last accepted damaged data as lost, or 0. Older versions send neither number, so nothing counts as
- * verified.
+ * at which the primary last accepted damaged data as lost, or 0.
  */
 import type { Integrity, PassedCheck } from '../../storage/ledger/integrity/integrity.ts';
 import type { Field } from '../link/frames/fields.ts';
