@@ -16,8 +16,9 @@ import {
   type RateLimit,
 } from '../../../model/mounts/quotas.ts';
 import { CONFIG_FIELDS } from '../../../requests/system/quotas/config.ts';
+import { RATE_FIELDS } from '../../../requests/system/quotas/rate-limit.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
-import { asDuration, decisionsOf, fieldsOf } from '../../contract/fields.ts';
+import { decisionsOf, fieldsOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { HAS_EXEMPT_PATHS } from './quotas.ts';
 
@@ -104,8 +105,7 @@ async function exportRateLimit(item: ExportItem): Promise<void> {
       rate: (rate) => ({ rate: Math.min(rate, limit.secondaryRate || rate) }),
       secondaryRate: { omitted: 'the lower of both rates applies' },
       groupBy: () => (item.target.product === 'vault' ? { group_by: 'ip' } : {}),
-      intervalMs: asDuration('interval'),
-      blockMs: asDuration('block_interval'),
+      ...decisionsOf(RATE_FIELDS),
       caselessIn: { omitted: 'for lease count quotas' },
       localMount: { omitted: 'the target is one cluster' },
       isLocal: { omitted: 'the target is one cluster' },

@@ -8,8 +8,9 @@ import { shownFields } from '../../../model/logical/field-table.ts';
 import { pathInNamespace } from '../../../model/mounts/mount.ts';
 import { quotaConfig } from '../../../model/mounts/quotas.ts';
 import { CONFIG_FIELDS } from '../../../requests/system/quotas/config.ts';
+import { RATE_FIELDS } from '../../../requests/system/quotas/rate-limit.ts';
 import type { Item, Section } from '../../contract/converter.ts';
-import { entryOf } from '../../contract/fields.ts';
+import { entryOf, requestOf } from '../../contract/fields.ts';
 import { Unconvertible } from '../../source/storage.ts';
 import { jsonOf } from '../../source/stored.ts';
 
@@ -46,8 +47,7 @@ async function convertRateLimit(item: Item): Promise<void> {
     role: '',
     // A global quota covers every namespace, whatever it says.
     inheritable: stored.flag('inheritable') || path === '',
-    interval: stored.seconds('interval'),
-    block_interval: stored.seconds('block_interval'),
+    ...requestOf(RATE_FIELDS, stored),
     ...stored.rest(),
   };
   // A remount leaves the former path in the stored quota, so the source loses such a limit at its next start too.

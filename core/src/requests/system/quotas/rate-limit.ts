@@ -3,6 +3,7 @@
 import { sysQuotasRateLimit, sysQuotasRateLimits } from '@holdfast/api/endpoints/sys-quotas';
 import { badRequest } from '../../../base/refusal.ts';
 import { withSubject } from '../../../model/logical/context.ts';
+import { rowsOf, SAME, shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { type Response, warnedWith200 } from '../../../model/logical/request.ts';
 import { quoted } from '../../../model/mounts/mount-path.ts';
 import { type Grouping, getQuota, quotaNames, type RateLimit } from '../../../model/mounts/quotas.ts';
@@ -23,6 +24,14 @@ const TYPE = 'rate-limit';
 
 const GROUPINGS: readonly Grouping[] = ['ip', 'none', 'entity_then_ip', 'entity_then_none'];
 
+const field = rowsOf(sysQuotasRateLimit.fields);
+
+export const RATE_FIELDS = {
+  rate: field('rate', { default: 0, parse: numberOf }),
+  intervalMs: field('interval', { vault: SAME, parse: (ms) => ms || 1000 }),
+  blockMs: field('block_interval', { vault: SAME }),
+};
+
 export const quotasRateLimitsRoute = systemRoute(sysQuotasRateLimits, {
   list: async ({ tx }) => ({ data: { keys: await quotaNames(tx, TYPE) } }),
 });
@@ -33,10 +42,8 @@ async function read({ tx, fields }: Call): Promise<Response> {
   return {
     data: {
       ...shownScope(tx, TYPE, quota),
-      block_interval: quota.blockMs / 1000,
+      ...shownFields(RATE_FIELDS, quota, (ms) => ms / 1000),
       group_by: quota.groupBy ?? 'ip',
-      interval: quota.intervalMs / 1000,
-      rate: quota.rate,
       secondary_rate: quota.secondaryRate ?? 0,
     },
     warnings: await readWarnings(tx, TYPE, quota),
@@ -45,24 +52,16 @@ async function read({ tx, fields }: Call): Promise<Response> {
 
 async function update(call: Call): Promise<Response> {
   const { core, tx, fields } = call;
-  const { name, interval, block_interval: blockMs } = fields;
-  const rate = numberOf(fields.rate);
-  if (!(rate > 0)) throw badRequest("'rate' is invalid");
-  if (interval < 0) throw badRequest("'interval' is invalid");
-  if (blockMs < 0) throw badRequest("'block' is invalid");
-  const grouping = groupingOf(fields, rate);
+  const limit = withGiven(RATE_FIELDS, undefined, { fields });
+  if (!(limit.rate > 0)) throw badRequest("'rate' is invalid");
+  if (limit.intervalMs < 0) throw badRequest("'interval' is invalid");
+  if (limit.blockMs < 0) throw badRequest("'block' is invalid");
+  const grouping = groupingOf(fields, limit.rate);
   const scope = await scopeOf(core, tx, TYPE, fields);
   // A write that omits the quota's path or role widens it. That is only a warning, because earlier releases accepted such a
   // write.
   const omitted = await omittedScope(call, TYPE);
-  const warnings = await writeQuota(core, tx, TYPE, {
-    name,
-    ...scope,
-    rate,
-    intervalMs: interval || 1000,
-    blockMs,
-    ...grouping,
-  });
+  const warnings = await writeQuota(core, tx, TYPE, { name: fields.name, ...scope, ...limit, ...grouping });
   if (omitted === undefined) return warnedWith200(warnings);
   return {
     status: 200,
