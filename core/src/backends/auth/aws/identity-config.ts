@@ -5,27 +5,41 @@
 import { awsAuthIdentity } from '@holdfast/api/endpoints/aws-auth';
 import { badRequest } from '../../../base/refusal.ts';
 import { route } from '../../../model/logical/context.ts';
+import { defaultsOf, rowsOf, SAME, shownFields, withGiven } from '../../../model/logical/field-table.ts';
 import { type Grant, NO_CONTENT } from '../../../model/logical/request.ts';
 import { getJson, putJson } from '../../../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../../../storage/barrier/store.ts';
 import type { AuthType } from './role.ts';
 
-export type AliasSettings = { readonly alias: string; readonly metadata: readonly string[] };
-export type IdentityConfig = { readonly [type in AuthType]: AliasSettings };
+export type IdentityConfig = typeof DEFAULTS;
 type LoginAttributes = Readonly<Record<string, string>>;
 
 export const IDENTITY_CONFIG = 'config/identity';
 
-const DEFAULT: AliasSettings = { alias: 'role_id', metadata: ['account_id', 'auth_type'] };
+const DEFAULT_METADATA: readonly string[] = ['account_id', 'auth_type'];
+
+const field = rowsOf(awsAuthIdentity.fields);
+
+const aliasFields = (type: AuthType) => ({
+  alias: field(`${type}_alias`, { vault: SAME, default: 'role_id', parse: (one) => checkedAlias(type, one) }),
+  metadata: field(`${type}_metadata`, {
+    default: DEFAULT_METADATA,
+    parse: (names) => checkedMetadata(type, names),
+  }),
+});
+
+export const IDENTITY_FIELDS = { iam: aliasFields('iam'), ec2: aliasFields('ec2') };
+
+const DEFAULTS = defaultsOf(IDENTITY_FIELDS);
 
 /** The metadata fields that can be selected. Vault accepts `inferred_hostname`, and never fills it. */
 const AVAILABLE: { readonly [type in AuthType]: readonly string[] } = {
   iam: [
-    ...DEFAULT.metadata,
+    ...DEFAULT_METADATA,
     ...['canonical_arn', 'client_arn', 'client_user_id'],
     ...['inferred_aws_region', 'inferred_entity_id', 'inferred_entity_type', 'inferred_hostname'],
   ],
-  ec2: [...DEFAULT.metadata, 'ami_id', 'instance_id', 'region'],
+  ec2: [...DEFAULT_METADATA, 'ami_id', 'instance_id', 'region'],
 };
 
 /** Builds the entity alias of a login. `names` gives the alias name for each configurable choice. */
@@ -41,30 +55,15 @@ export async function aliasOf(
 }
 
 export const identityRoute = route(awsAuthIdentity, {
-  async read({ view }) {
-    const { iam, ec2 } = await getConfig(view);
-    return {
-      data: {
-        iam_alias: iam.alias,
-        iam_metadata: iam.metadata,
-        ec2_alias: ec2.alias,
-        ec2_metadata: ec2.metadata,
-      },
-    };
-  },
+  read: async ({ view }) => ({ data: shownFields(IDENTITY_FIELDS, await getConfig(view)) }),
   async update({ view, fields }) {
-    const before = await getConfig(view);
-    const after = (type: AuthType): AliasSettings => ({
-      alias: checkedAlias(type, fields[`${type}_alias`] ?? before[type].alias),
-      metadata: checkedMetadata(type, fields[`${type}_metadata`] ?? before[type].metadata),
-    });
-    putJson(view, IDENTITY_CONFIG, { iam: after('iam'), ec2: after('ec2') });
+    putJson(view, IDENTITY_CONFIG, withGiven(IDENTITY_FIELDS, await getConfig(view), { fields }));
     return NO_CONTENT;
   },
 });
 
 async function getConfig(view: ReadTx): Promise<IdentityConfig> {
-  return (await getJson<IdentityConfig>(view, IDENTITY_CONFIG)) ?? { iam: DEFAULT, ec2: DEFAULT };
+  return (await getJson<IdentityConfig>(view, IDENTITY_CONFIG)) ?? DEFAULTS;
 }
 
 function checkedAlias(type: AuthType, given: string): string {
@@ -75,7 +74,7 @@ function checkedAlias(type: AuthType, given: string): string {
 
 function checkedMetadata(type: AuthType, given: readonly string[]): readonly string[] {
   const names = [...new Set(given.filter(Boolean).map((name) => name.toLowerCase()))].sort();
-  if (names.join() === 'default') return DEFAULT.metadata;
+  if (names.join() === 'default') return DEFAULT_METADATA;
   if (names.includes('default')) {
     const shown = names.map((name) => `"${name}"`).join(' ');
     throw badRequest(`[${shown}] contains default - default can't be used in combination with other fields`);

@@ -19,8 +19,8 @@ import { DENY_LIST, type DeniedTag, decodeTag } from '../../../backends/auth/aws
 import type { Ec2Login } from '../../../backends/auth/aws/ec2-login.ts';
 import type { IamLogin } from '../../../backends/auth/aws/iam-login.ts';
 import {
-  type AliasSettings,
   IDENTITY_CONFIG,
+  IDENTITY_FIELDS,
   type IdentityConfig,
 } from '../../../backends/auth/aws/identity-config.ts';
 import { type AuthType, getRole, ROLE_FIELDS, ROLES, type Role } from '../../../backends/auth/aws/role.ts';
@@ -123,9 +123,9 @@ async function clientFields(item: ExportItem): Promise<Json> {
 }
 
 function identityFields(item: ExportItem): Json {
-  const of = (type: AuthType) => (naming: AliasSettings) =>
+  const of = (type: AuthType) => (naming: IdentityConfig[AuthType]) =>
     fieldsOf(naming, {
-      alias: `${type}_alias`,
+      ...decisionsOf(IDENTITY_FIELDS[type]),
       metadata: (names) => ({ [`${type}_auth_metadata_handler`]: { auth_metadata: names } }),
     });
   return fieldsOf(item.json<IdentityConfig>(), { iam: of('iam'), ec2: of('ec2') });
