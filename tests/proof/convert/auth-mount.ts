@@ -30,6 +30,11 @@ export const OLD_TOKEN_FIELDS = {
   bound_cidrs: ['127.0.0.0/8'],
 };
 
+/** Those of them that an auth method has. Vault ignores the others, and Holdfast refuses them. */
+export function oldTokenFields(...names: readonly (keyof typeof OLD_TOKEN_FIELDS)[]): Body {
+  return Object.fromEntries(names.map((name) => [name, OLD_TOKEN_FIELDS[name]]));
+}
+
 /** Parts of paths, deprecated twins, and a setting of OpenBao that excludes `token_bound_cidrs`. */
 const NOT_SET = [
   'name',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Site } from '../../../../tools/cluster/builder.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import type { Area } from '../area.ts';
-import { authMount, dropped, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { authMount, dropped, each, oldTokenFields, TOKEN_FIELDS } from '../auth-mount.ts';
 
 const approle: Area = async (source, context) => {
   const mount = await authMount(source, 'approle', 'approle-area');
@@ -14,7 +14,7 @@ const approle: Area = async (source, context) => {
     ['bind_secret_id', 'bound_cidr_list'],
   );
   await write('role/open', {
-    ...OLD_TOKEN_FIELDS,
+    ...oldTokenFields('policies', 'period'),
     role_id: 'open',
     bind_secret_id: false,
     bound_cidr_list: '127.0.0.1/32',

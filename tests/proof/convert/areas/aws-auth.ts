@@ -12,7 +12,7 @@ import {
 } from '@holdfast/core/testing/backends/aws-auth';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Area } from '../area.ts';
-import { absentFromOpenBao, authMount, each, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { absentFromOpenBao, authMount, each, oldTokenFields, TOKEN_FIELDS } from '../auth-mount.ts';
 
 const [ANN, ROLE, PROFILE] = [arnOf('user/staff/ann'), arnOf('role/apps/web'), arnOf('instance-profile/web')];
 const OF_ENTERPRISE = [
@@ -141,7 +141,10 @@ const awsAuth: Area = async (source, context) => {
   );
   await mount.write('role/web', inferred);
   await mount.write('role/ann', { bound_iam_principal_arn: ANN });
-  await mount.write('role/staff', { ...OLD_TOKEN_FIELDS, bound_iam_principal_arn: arnOf('user/staff/*') });
+  await mount.write('role/staff', {
+    ...oldTokenFields('policies', 'ttl', 'max_ttl', 'period'),
+    bound_iam_principal_arn: arnOf('user/staff/*'),
+  });
   const newTag = async (): Promise<string> =>
     (await source.must('POST', mount.at('role/hosts/tag'), { policies: 'a', max_ttl: 3600 })).data.tag_value;
   const denied = await newTag();

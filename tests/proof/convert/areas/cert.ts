@@ -7,7 +7,7 @@ import {
 } from '@holdfast/core/base/x509/testing/authority';
 import { serveOutside } from '../../../acceptance/outside.ts';
 import type { Area } from '../area.ts';
-import { authMount, dropped, each, isNewToOpenBao, OLD_TOKEN_FIELDS, TOKEN_FIELDS } from '../auth-mount.ts';
+import { authMount, dropped, each, isNewToOpenBao, oldTokenFields, TOKEN_FIELDS } from '../auth-mount.ts';
 
 const showing = ({ pem, keyPem }: TestCertificate) => ({ shows: { cert: pem, key: keyPem } });
 
@@ -82,7 +82,10 @@ const cert: Area = async (source, context) => {
     ocsp_cache_size: 50,
     role_cache_size: 60,
   });
-  await unbound.write('certs/old', { ...OLD_TOKEN_FIELDS, certificate: root.pem });
+  await unbound.write('certs/old', {
+    ...oldTokenFields('policies', 'ttl', 'max_ttl', 'period', 'bound_cidrs'),
+    certificate: root.pem,
+  });
   const full = await mount.login({ name: 'full' }, 'login', showing(web));
   const plain = await mount.login({ name: 'plain' }, 'login', showing(other));
   const old = await unbound.login({}, 'login', showing(web));

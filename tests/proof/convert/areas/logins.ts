@@ -12,7 +12,7 @@ import {
   dropped,
   each,
   externalGroup,
-  OLD_TOKEN_FIELDS,
+  oldTokenFields,
   TOKEN_FIELDS,
 } from '../auth-mount.ts';
 
@@ -20,7 +20,10 @@ const userpass: Area = async (source, context) => {
   const mount = await authMount(source, 'userpass', 'logins-userpass');
   const secret = { password: 'grün und blau' };
   await mount.writeAll('users/Full', { ...TOKEN_FIELDS, ...secret }, ['password_hash']);
-  await mount.write('users/old', { ...OLD_TOKEN_FIELDS, ...secret });
+  await mount.write('users/old', {
+    ...oldTokenFields('policies', 'ttl', 'max_ttl', 'bound_cidrs'),
+    ...secret,
+  });
   await mount.write('users/plain', secret);
   const [full, old] = [await mount.login(secret, 'login/FULL'), await mount.login(secret, 'login/old')];
   return {
@@ -42,7 +45,7 @@ const github: Area = async (source, { t, exported }) => {
   ];
   const place = { organization: 'acme', base_url: server.url };
   await full.writeAll('config', { ...TOKEN_FIELDS, ...place, organization_id: ACME });
-  await old.write('config', { ...OLD_TOKEN_FIELDS, ...place });
+  await old.write('config', { ...oldTokenFields('ttl', 'max_ttl'), ...place });
   for (const path of ['teams/Site-Ops', 'teams/default', 'teams/admins', 'users/ann'])
     await full.write(`map/${path}`, { value: `both, ${path.toLowerCase()}` });
   await externalGroup(source, 'logins-github', 'dev');
