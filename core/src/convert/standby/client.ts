@@ -99,8 +99,9 @@ export class SourceClient {
   async leadership(
     node: SourceNode,
     signal: Signal,
+    limitMs?: number,
   ): Promise<{ address: string; index: number | undefined }> {
-    const response = await this.call(node, { path: 'sys/leader' }, signal).catch(() => undefined);
+    const response = await this.call(node, { path: 'sys/leader' }, signal, limitMs).catch(() => undefined);
     const { leader_address: address, raft_applied_index: index } = response?.body ?? {};
     return {
       address: typeof address === 'string' ? address : '',
@@ -108,8 +109,8 @@ export class SourceClient {
     };
   }
 
-  call(node: SourceNode, call: Call, signal: Signal): Promise<SourceResponse> {
-    return this.#within(CALL_MS_MAX, node.address, signal, async (limited) =>
+  call(node: SourceNode, call: Call, signal: Signal, limitMs: number = CALL_MS_MAX): Promise<SourceResponse> {
+    return this.#within(limitMs, node.address, signal, async (limited) =>
       responseOf(await this.open(node, call, limited)),
     );
   }

@@ -46,6 +46,8 @@ const SURVEY_MS = 10_000;
 const FINISH_MS_MAX = 10_000;
 /** Bounds the time in which a last write could go unnoticed. */
 const CUT_OVER_HEARTBEAT_MS = 50;
+/** A source holds the request for its index for as long as it seals, while its health already says so. */
+const INDEX_MS_MAX = 1000;
 /** A cut-over that no request continues for this long was given up. */
 const CUT_OVER_MS_MAX = 15 * 60_000;
 /** The minimum pause between two downloads, whatever triggers them. */
@@ -321,7 +323,9 @@ export class Follower implements SourceFollower {
 
   async #watchIndex(seen: ObservedNode, signal: Signal): Promise<void> {
     const time = this.#deps.env.clock.now();
-    const index = isUnsealed(seen) ? (await this.#session.client.leadership(seen, signal)).index : undefined;
+    const index = isUnsealed(seen)
+      ? (await this.#session.client.leadership(seen, signal, INDEX_MS_MAX)).index
+      : undefined;
     const before = this.#cutOver;
     if (before === undefined || time > before.until) {
       this.#cutOver = undefined;

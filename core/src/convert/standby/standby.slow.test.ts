@@ -545,6 +545,17 @@ for (const [verdict, activity] of Object.entries(ACTIVITIES)) {
   });
 }
 
+test('a switchover sees the source stop, although its sys/leader hangs while it seals', async (t) => {
+  const { source, env, operate } = await following(t, { interval: '1h' });
+  assert.equal((await operate('switchover')).at('data.state'), 'waiting');
+  source.beforeRequest = (path) => {
+    if (path === 'sys/leader') source.nodes.set(FIRST, 'sealed');
+    return path === 'sys/leader' && new Promise(() => undefined);
+  };
+  await env.clock.advance(20_000);
+  assert.equal((await operate('switchover')).at('data.source.written_after'), 'no');
+});
+
 test('a forced switchover takes its last snapshot, and does not wait', async (t) => {
   const { source, operate, stored } = await following(t, { interval: '1h' });
   source.kv.put('last', { value: 'two' });

@@ -31,7 +31,7 @@ export class SourceCluster {
   voters = ['one.test:8201'];
   /** Whether standby nodes redirect requests, or forward them and name the active node. */
   redirects = true;
-  beforeRequest: () => void = () => undefined;
+  beforeRequest: (path: string | undefined) => unknown = () => undefined;
   /** `FIRST` is a load balancer that sends every third connection to the active node, whose own address is out of reach. */
   isBalanced = false;
   #connections = 0;
@@ -68,7 +68,7 @@ export class SourceCluster {
     const [node, token] = [this.#nodeAt(address, connection), headers?.['x-vault-token']];
     if (node === undefined) throw new Fault(`${address} is not responding`);
     if (token !== undefined || body !== undefined) this.authenticated.push(url);
-    this.beforeRequest();
+    await this.beforeRequest(path);
     await this.#store();
     if (node === 'refusing') return reply(403, {});
     if (node === 'sealed') return reply(503, { sealed: true });
