@@ -101,7 +101,7 @@ test('a namespace that was created here gets nothing without -overwrite', async 
 
 test('one subtree is imported into another, which has to exist', async () => {
   const flags = ['-source-raw', '-source-namespace=shop', '-namespace=retail'];
-  assert.match((await cli(other, flags)).stderr, /the namespace retail\/ does not exist.*namespace create/s);
+  assert.match((await cli(other, flags)).stderr, /namespace not found: "retail\/".*namespace create/s);
   await other.must('POST', 'sys/namespaces/retail', {});
   const { status, stdout } = await cli(other, flags);
   assert.equal(status, 0, stdout);
