@@ -57,6 +57,7 @@ const OPERANDS: Table<never> = [
 const NAMES: Table<never> = [
   [/\.\.\./g, '…'],
   [/ \[PATH\]/, ' PATH'],
+  [/(?<=auto-failover configure -mode=)‹mode›/, 'on'],
   [/‹(type|mode)›/, 'dr'],
   [/‹run.workflow›/, 'failover'],
   // The next step of a summary. tests/production/proof/status.test.ts runs the other steps as they are printed.
