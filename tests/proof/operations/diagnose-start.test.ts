@@ -24,6 +24,8 @@ type SetUp = {
   readonly config?: string;
   readonly damage?: (at: (pattern: string) => string) => void;
   readonly refusal?: RegExp;
+  /** The mistake is in the configuration itself, for which diagnose has its own exit code. */
+  readonly isInvalid?: true;
   /** It is tried again in a store that is too large to copy. */
   readonly alsoLarge?: true;
 };
@@ -41,7 +43,11 @@ const SET_UPS: Readonly<Record<string, SetUp>> = {
   'a missing secret on a new node': { config: NO_SECRET, refusal: /new node does not start/ },
   'a missing file of an initialize stanza': { config: NO_FILE, refusal: /a\.b.*ENOENT/ },
   'both on an initialized node': { data, config: `${NO_SECRET}\n${NO_FILE}` },
-  'an unsupported source': { config: NO_FILE.replace('"file"', '"cel"'), refusal: /must be one of env/ },
+  'an unsupported source': {
+    config: NO_FILE.replace('"file"', '"cel"'),
+    refusal: /must be one of env/,
+    isInvalid: true,
+  },
   'a failed self-initialization': { data: 'unfinished', refusal: /has not finished/ },
   'two names for one address': {
     config: 'listener "tcp" { address = "127.1:PORT", tls_disable = true }',
@@ -143,7 +149,7 @@ test('diagnose fails where a start refuses, and passes where it succeeds', async
   await start(flagFor('initialized', initialize('cubbyhole/a')));
   await start(flagFor('unfinished', initialize('none/a')), /request "a.b": status 404/);
 
-  for (const [index, [name, { data, config, damage, refusal }]] of [
+  for (const [index, [name, { data, config, damage, refusal, isInvalid }]] of [
     ...Object.entries(SET_UPS),
     ...LARGE_SET_UPS,
   ].entries()) {
@@ -156,7 +162,7 @@ test('diagnose fails where a start refuses, and passes where it succeeds', async
       const { status, stdout } = await runCli(['operator', 'diagnose', flag], { env: {} });
       await start(flag, refusal);
       // The listener without TLS is always a warning.
-      assert.equal(status, refusal ? 1 : 2, stdout);
+      assert.equal(status, isInvalid ? 4 : refusal ? 1 : 2, stdout);
       assert.match(stdout, refusal ?? /decrypts the stored root key/);
     });
   }

@@ -102,7 +102,8 @@ test('a node configures itself once, with audit, no root token, and recovery key
   assert.equal((await node.call('sys/generate-root/update', token, { nonce, key: keys[2] })).complete, true);
 
   await server[Symbol.asyncDispose]();
-  await using _restarted = node.start(`initialize "x" { ${update('y', 'kv/never', 'data = { a = 1 }')} }`);
+  await using restarted = node.start(`initialize "x" { ${update('y', 'kv/never', 'data = { a = 1 }')} }`);
+  await restarted.says(/server started/);
   await until('the node is active', async () => (await node.call('sys/health')).status === 200);
   assert.equal((await node.call('kv/never', token)).status, 404);
 });

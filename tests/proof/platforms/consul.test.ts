@@ -91,7 +91,7 @@ test('the service has the tags and the check of Vault, outlives a restart of Con
 
   reload('"3s"', '"soon"');
   await until('the mistake is logged', async () =>
-    /must be a duration.*registration is unchanged/s.test(readFileSync(node.logFile, 'utf8')),
+    /continuing with the old one.*must be a duration/s.test(readFileSync(node.logFile, 'utf8')),
   );
   await shows('east,active,initialized passing Vault Unsealed');
   reload('"soon"', '"3s"\ndisable_registration = true');
