@@ -14,6 +14,8 @@ import { exportInto, TARGETS } from './target.ts';
 
 const ORIGINS = ['peer', 'holdfast'] as const;
 const [SHARED, OWN] = [areasIn('areas'), areasIn('export-areas')];
+/** So that it stores the policies with a repeated key that earlier data can have. */
+const LENIENT = { extraConfig: 'strict_parsing = false' };
 
 /** Adds each service token in a response of `site` to `tokens`, until the result is called. */
 function collectTokens(site: Site, tokens: string[]): () => void {
@@ -40,7 +42,7 @@ for (const name of selected('TARGETS', TARGETS)) {
     );
     if (areas.length === 0) continue;
     test(`data from ${origin === 'peer' ? name : 'Holdfast'} is exported to ${name}`, async (t) => {
-      const source = origin === 'peer' ? await startSource(t, name) : await startSite(t, 'source');
+      const source = origin === 'peer' ? await startSource(t, name) : await startSite(t, 'source', LENIENT);
       const tokens = [source.rootToken];
       const checks = new Map<string, Checks>();
       let report: ExportReport | undefined;
