@@ -22,7 +22,7 @@ const SYSTEM_AT_ONCE = CORES + 1;
 const SLOW_FILES_A_PROCESS = 24;
 
 /** These rebuild the program that all others run, or flood a whole deployment. */
-const ALONE = /^(?:packaging\/proof\/packages\.|tools\/demo\/|tests\/overload\/proof\/)/;
+const ALONE = /^(?:tools\/demo\/|tests\/overload\/proof\/)/;
 /**
  * Tests of packaging, or with several nodes, network faults or load. The gate runs them alone, because slow tests use the CPU time
  * that they leave, and give way to an election or a health check. The proof has no slow tests, and no time for idle cores.

@@ -20,7 +20,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { runLongForm } from '../../tests/hosts/long-form.ts';
 import { until } from '../../tools/cluster/node.ts';
@@ -35,12 +35,14 @@ import { describedChart } from '../testing/helm-chart.ts';
 import { buildImage, type Image } from '../testing/image.ts';
 import { checkManual } from '../testing/installed-manual.ts';
 import { NOBODY, npm, runProgram } from '../testing/programs.ts';
+import { releaseIn } from '../testing/release.ts';
 
-const RELEASE = join(ROOT, 'release');
-const { version, commit } = origin();
+const { version } = origin();
+const commit = runProgram('git', ['rev-parse', 'HEAD'], { cwd: ROOT }).trim();
 
 /** The folder for everything that the tests write: a subfolder for each test, and a minimal Debian. */
 const WORK = mkdtempSync(join(tmpdir(), 'holdfast-packages-'));
+const RELEASE = join(WORK, 'clone', 'release');
 const BARE = join(WORK, 'debian.tar');
 
 /** The exit code of lintian, which runs behind the other tests at the lowest priority. */
@@ -49,7 +51,7 @@ let linted: Promise<number | null>;
 before(() => {
   chmodSync(WORK, 0o755);
   needPrograms('mmdebstrap', 'lintian');
-  runProgram(process.execPath, [join(ROOT, 'packaging', 'release-main.ts')]);
+  releaseIn(dirname(RELEASE));
   const lintian = ['lintian', '--allow-root', '--fail-on=error,warning', ...globSync(`${RELEASE}/*.deb`)];
   const linter = spawn('nice', ['-n', '19', ...lintian], { stdio: ['ignore', 2, 2] });
   linted = new Promise((resolve) => linter.once('exit', resolve));

@@ -9,6 +9,7 @@ import { ROOT } from '../../tools/layers.ts';
 import { needCycloneDx, needPrograms } from '../../tools/need.ts';
 import { origin } from '../origin.ts';
 import { runProgram } from '../testing/programs.ts';
+import { releaseIn } from '../testing/release.ts';
 
 const WORK = mkdtempSync(join(tmpdir(), 'holdfast-release-'));
 const FIRST = join(WORK, 'a');
@@ -28,15 +29,7 @@ const released = (clone: string, file: string) => readFileSync(join(clone, 'rele
 const unpacked = (clone: string, path = '') => join(clone, 'unpacked', NAME, path);
 
 function release(clone: string, umask: string, variables: object, ...args: readonly string[]): void {
-  const script = `umask ${umask}
-    git clone --quiet "$1" "$2"
-    cp -a "$1/node_modules" "$2"
-    cd "$2"
-    shift 2
-    "$0" packaging/release-main.ts "$@"`;
-  runProgram('sh', ['-ec', script, process.execPath, ROOT, clone, ...args], {
-    env: { ...process.env, ...variables },
-  });
+  releaseIn(clone, umask, variables, ...args);
   mkdirSync(join(clone, 'unpacked'));
   runProgram('tar', ['--extract', `--file=release/${STEM}.tar.gz`, '--directory=unpacked'], { cwd: clone });
 }
