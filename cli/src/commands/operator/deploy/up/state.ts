@@ -37,6 +37,8 @@ export type Rebuild = {
   restoredTo?: string;
   /** What the restore has said about the backup. */
   notices?: readonly string[] | undefined;
+  /** The restored cluster was fenced, and leaves its replication set. */
+  leavesSet?: true;
   /** The settings of automatic failover that the rebuild has turned off. */
   failover?: Partial<
     Pick<

@@ -164,12 +164,16 @@ export async function serveAlone(primary: Cluster, rebuild: Rebuild): Promise<vo
     run.options.call.terminal.warn(
       `WARNING: The witness records a failover after the restored time. ${site.name} begins a new replication set, and will not fence a former host that starts again.`,
     );
+    rebuild.leavesSet = true;
+    run.save();
     await primary.send(`${DR}/primary/disable`, { force: true });
   } else if (status.mode === 'primary' && run.state.activationToken === undefined) {
     if (auto) await primary.send(`${DR}/auto-failover`, { mode: 'off' });
     for (const id of status.known_secondaries ?? [])
       if (names.includes(id)) await primary.send(`${DR}/primary/revoke-secondary`, { id });
   }
+  // Leaving has made it a copy, which would neither back up nor rotate.
+  if (rebuild.leavesSet) await primary.send(`${DR}/replace-original`, {});
   await enablePrimary(primary);
   await suspend();
 }
