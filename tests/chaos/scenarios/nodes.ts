@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEASE_MS } from '../../../core/src/base/limits.ts';
-import { insist } from '../../../tools/cluster/site.ts';
+import { eventually } from '../../../tools/cluster/eventually.ts';
 import { needBundledEtcd, needEtcd, needPostgresql, needPrograms } from '../../../tools/need.ts';
 import { Broken, checkNothingLost } from '../check.ts';
 import { runInside } from '../inside.ts';
@@ -107,7 +107,9 @@ async function story<C extends Cluster>(
   }
   // At the very end: a later fault may lose what an earlier run wrote.
   await checkNothingLost(world, await cluster.settled(), history);
-  const { data } = await insist(await cluster.settled(), 'sys/replication/merkle-check', {});
+  const { data } = await eventually(async () =>
+    (await cluster.settled()).must('POST', 'sys/replication/merkle-check', {}),
+  );
   if (data.merkle_corruption_report.corrupted_root)
     throw new Broken('the stored data does not match its Merkle index');
   return summary(runs);
