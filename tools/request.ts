@@ -19,7 +19,7 @@ export type Request = {
 const USAGE = `npm run proof|search -- [FOLDER|FILE]... [--seed N] [--full] [--status | --resume | --restart]
 npm run search -- CAMPAIGN[/CASE]... [--seed N] [--count N] [OPTION]...
 
-The proof gives the verdict on a commit, with real processes. The search tries new seeds: worlds, histories, mutants, crash
+The proof gives the verdict on a commit, with real processes. The search tries new seeds: worlds, histories, mutants, floods, crash
 images and fuzzing. Each records its results and times in coverage/, and runs only what is missing for these sources. A failure
 is final until they change. What is named always runs, and is not recorded.
 

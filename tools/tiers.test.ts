@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { ROOT } from './layers.ts';
-import { scheduleOf } from './schedule.ts';
+import { runSchedule, scheduleOf } from './schedule.ts';
 import { isCampaign, type Purpose, selectTests, TIERS, testsBelow, tierOf } from './tiers.ts';
 
 const ALL = testsBelow();
@@ -47,6 +47,17 @@ test('a schedule has every file once', () => {
     const { stages, background } = scheduleOf(ALL, purpose);
     assert.deepEqual([...stages.flatMap(({ batches }) => batches), ...background].flat().sort(), ALL);
   }
+});
+
+test('campaigns begin first, and run one at a time while other files wait', async () => {
+  const names = ['a', 'b', 'c', 'x.campaign', 'y.campaign', 'z.campaign'];
+  const stage = { batches: names.map((name) => [`${name}.test.ts`]), atOnce: 2 };
+  const begun: string[] = [];
+  await runSchedule({ stages: [stage], background: [] }, async ([file = '']) => {
+    begun.push(file.charAt(0));
+    for (let turn = isCampaign(file) ? 20 : 0; turn > 0; turn--) await undefined;
+  });
+  assert.equal(begun.join(''), 'xabcyz');
 });
 
 test('a file that takes its seed or size from the run is named as a campaign', () => {

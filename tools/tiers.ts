@@ -15,7 +15,7 @@ export function isTier(word: string): word is Tier {
 export type Purpose = 'gate' | 'proof' | 'search';
 
 /** Beyond the gate, these tests belong to the search, and all others to the proof. */
-const OF_SEARCH = /^(?:sim|tests\/proof\/(?:crash|fuzz))\//;
+const OF_SEARCH = /^(?:sim|tests\/overload|tests\/proof\/(?:crash|fuzz))\//;
 
 /** Returns the tier of a file. Every function here takes a path relative to the repository root. */
 export function tierOf(file: string): Tier {

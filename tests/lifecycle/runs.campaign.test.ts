@@ -1,8 +1,8 @@
-/** The life-cycle campaign: fixed runs in the gate. The proof builds each shape once, and takes new steps after its fixed ones. */
+/** The life-cycle campaign: fixed runs in the gate. The proof has further fixed runs, and takes new steps on a share of the shapes. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ASKED, type Asked, casesAmong, IS_PROOF, SEED, sized } from '../../tools/campaign.ts';
+import { ASKED, type Asked, casesAmong, IS_PROOF, SEED, sampleOf, sized } from '../../tools/campaign.ts';
 import { ROOT } from '../../tools/layers.ts';
 import { endAllOnInterrupt } from '../chaos/world.ts';
 import { choose, cover, formatMoves, mistakeIn, parseMoves, shrink } from './plan.ts';
@@ -51,11 +51,14 @@ test('the fixed runs take every step', () => {
 
 const NEW_STEPS = sized({ gate: 0, proof: 5, full: 10 });
 const NEW_SECRETS = sized({ gate: 0, proof: 100, full: SECRETS });
+const WITH_NEW_STEPS = sampleOf(SHAPES, 4);
 const ASKED_STEPS = 20;
 
 function runsOn(shape: Shape): readonly Run[] {
   if (ASKED) return askedRuns(shape, ASKED);
-  const fixed = IN_PROOF.find((one) => one.shape === shape) ?? run(shape.name, SEED, NEW_SECRETS, '');
+  const own = IN_PROOF.filter((one) => one.shape === shape);
+  if (!WITH_NEW_STEPS.includes(shape)) return own;
+  const [fixed = run(shape.name, SEED, NEW_SECRETS, '')] = own;
   return [{ ...fixed, moves: choose(shape, SEED, fixed.moves.length + NEW_STEPS, [], fixed.moves) }];
 }
 

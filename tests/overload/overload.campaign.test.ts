@@ -15,8 +15,8 @@ import { CALLERS } from './tenant.ts';
 isolate(() => needPrograms('prlimit'));
 
 /** The share of the operations that are flooded, and of those that get the full volume. */
-const FLOODED = sized({ gate: 1 / 20, proof: 1 / 8, full: 1 });
-const PATTERNS_TRIED = sized({ gate: 1 / 5, proof: 1 });
+const FLOODED = sized({ gate: 1 / 20, proof: 1 / 20, full: 1 });
+const PATTERNS_TRIED = sized({ gate: 1 / 5, proof: 1 / 5, full: 1 });
 const FULL_CHANCE = 1 / 20;
 /** Its administrator's requests also delete a tenant's mounts and tokens. */
 const OPERATIONS_PER_TENANT = 20;

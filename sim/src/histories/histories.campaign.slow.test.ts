@@ -1,4 +1,4 @@
-/** Generated histories: a fixed range in the gate, and ten thousand new ones in the search. */
+/** Generated histories: a fixed range in the gate, and thousands of new ones in the search. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ASKED, SEED, sized } from '../../../tools/campaign.ts';
@@ -9,7 +9,7 @@ import { SCRIPTED } from './scripted.ts';
 
 /** Enough for the shares of repaired histories to mean something. */
 const IN_GATE = 140;
-const HISTORIES = ASKED?.count ?? sized({ gate: IN_GATE, proof: 10_000 });
+const HISTORIES = ASKED?.count ?? sized({ gate: IN_GATE, proof: 2000, full: 10_000 });
 const FIRST_SEED = sized({ gate: 0, proof: SEED });
 /** An interrupted search repeats at most this many. */
 const HISTORIES_A_TEST = 1000;

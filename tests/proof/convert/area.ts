@@ -30,12 +30,16 @@ export function areasIn(folder: string): readonly string[] {
 }
 
 /** Returns the items that the environment variable names, or all. */
-export function selected<T extends string>(variable: string, all: readonly T[]): readonly T[] {
+export function selected<T extends string>(
+  variable: string,
+  all: readonly T[],
+  byDefault: readonly T[] = all,
+): readonly T[] {
   const names = process.env[variable]?.split(',');
   return (
     names?.map(
       (name) => all.find((one) => one === name) ?? assert.fail(`${variable} takes ${all.join(', ')}`),
-    ) ?? all
+    ) ?? byDefault
   );
 }
 

@@ -1,11 +1,12 @@
 /**
  * Clients keep working after an export to a genuine Vault or OpenBao. The data of `areas/` begins on that product or on Holdfast,
  * is restored into Holdfast, and is exported to the first address. That of `export-areas/` needs Holdfast. `TARGETS`, `ORIGINS`
- * and `AREAS` select by name.
+ * and `AREAS` select by name. By default the seed selects one target.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ExportReport } from '@holdfast/api/export-status';
+import { sampleOf } from '../../../tools/campaign.ts';
 import { type Site, startSite } from '../../../tools/cluster/builder.ts';
 import { activeOf } from '../../../tools/cluster/node.ts';
 import { areasIn, type Checks, type ExportArea, selected } from './area.ts';
@@ -35,7 +36,7 @@ function collectTokens(site: Site, tokens: string[]): () => void {
   };
 }
 
-for (const name of selected('TARGETS', TARGETS)) {
+for (const name of selected('TARGETS', TARGETS, sampleOf(TARGETS, 2))) {
   for (const origin of selected('ORIGINS', ORIGINS)) {
     const areas = selected('AREAS', [...SHARED, ...OWN]).filter(
       (area) => origin === 'holdfast' || SHARED.includes(area),
