@@ -30,9 +30,10 @@ export async function secondaryIsBehind(call: OnCall): Promise<void> {
   await secondary.stop('SIGKILL');
   await writers.nextWrite();
   await call.isSentTo(primary, 'the-dr-secondary-is-behind-or-not-ready');
+  // This report names an outage, which `attempt` would take for its own.
   await untilOutput(
-    () => call.attempt(primary, 'operator dr doctor'),
-    ({ stdout }) => /^readiness +stop/m.test(stdout),
+    async () => call.deployment.cli(await primary.active(), ['operator', 'dr', 'doctor']),
+    ({ status, stdout }) => status === 2 && /^readiness +stop/m.test(stdout),
   );
   await secondary.resume();
   await call.watch(primary, 'operator dr doctor', /^nodes +go/m);
