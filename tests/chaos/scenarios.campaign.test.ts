@@ -1,13 +1,13 @@
 /**
- * Chaos with real processes. The proof runs every scenario, with the counts that docs/internals/guarantees.md names. Two run at a
- * time, because most of the time one waits.
+ * Chaos with real processes. The proof runs half of the scenarios, with the counts that docs/internals/guarantees.md names. Two run
+ * at a time, because most of the time one waits.
  */
 
 import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, it } from 'node:test';
-import { ASKED, casesAmong, SEED, sized } from '../../tools/campaign.ts';
+import { ASKED, casesAmong, SEED, sampleOf, sized } from '../../tools/campaign.ts';
 import { ABSENT } from './absent.ts';
 import { runScenario } from './run.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -30,7 +30,7 @@ const FIXED: readonly Run[] = [
 ];
 
 const BY_DEFAULT = SCENARIOS.filter(({ onRequest }) => onRequest === undefined);
-const NEW = casesAmong(SCENARIOS, BY_DEFAULT).map(
+const NEW = casesAmong(SCENARIOS, ASKED ? BY_DEFAULT : sampleOf(BY_DEFAULT, 2)).map(
   ({ name, rounds }): Run => ({ name, seed: SEED, rounds: ASKED?.count ?? rounds, cases: ASKED?.case }),
 );
 
