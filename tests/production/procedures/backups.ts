@@ -54,7 +54,7 @@ export async function goBackInTime(call: OnCall): Promise<void> {
 
   await call.run(primary, `operator dr backup restore -dry-run -time=${time}`);
   assert.equal((await writers.read(later)).status, 200);
-  await call.run(primary, `operator dr backup restore -yes -time=${time}`);
+  await call.run(primary, `operator dr backup restore -time=${time} -yes`);
   assert.equal((await writers.read(later)).status, 404);
   assert.equal((await writers.read(earlier)).status, 200);
   assert.equal((await writers.read(earlier, token)).status, 403);
