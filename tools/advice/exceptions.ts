@@ -109,7 +109,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^\.ci\/run\b/, why: SCRIPT, runBy: [WORKFLOW, '.ci/run\n'] },
   { pattern: /^npm run (proof|search)/, why: SCRIPT, runBy: [WORKFLOW, '"proof", "search"'] },
   { pattern: /^npm run build$/, why: SCRIPT, runBy: ['tools/suite.ts', "import('./build.ts')"] },
-  { pattern: /^npm run release$/, why: SCRIPT, runBy: [PACKAGES, "'release-main.ts'"] },
+  { pattern: /^npm run release$/, why: SCRIPT, runBy: ['packaging/testing/release.ts', 'release-main.ts'] },
   { pattern: /^npm run release -- --sign-key /, why: SCRIPT, runBy: [RELEASE, '--sign-key='] },
   {
     pattern: /^(ssh-keygen -Y verify|sha256sum --check) /,
