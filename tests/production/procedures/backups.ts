@@ -110,7 +110,7 @@ export async function everyClusterIsLost(call: OnCall): Promise<void> {
   const token = await startEmpty(call, primary);
   const from = `-from=${deployment.backupDirectory}`;
   await call.run(primary, `operator dr backup list ${from}`, { token });
-  await call.run(primary, `operator dr backup restore -yes -force -replace-original ${from}`, { token });
+  await call.run(primary, `operator dr backup restore -force -replace-original ${from} -yes`, { token });
   primary.use(secondary.keys, secondary.token, secondary.threshold);
   await call.run(primary, 'operator dr safety -suspend');
   await call.run(primary, 'operator dr auto-failover configure -mode=off');
