@@ -77,7 +77,7 @@ export const R19: Invariant = {
           world.violate('R19', `${disk.name} dropped log records although the budget is far away`);
         }
       },
-      phaseEnded() {
+      async phaseEnded(phase) {
         for (const { name, disk } of world.machines) {
           const standing = world.history.standing(name);
           if (standing === undefined || standing.repairing) continue;
@@ -86,6 +86,9 @@ export const R19: Invariant = {
           }
         }
         for (const machine of world.machines) checkBudget(machine);
+        // Only at the very end, because a read changes the order of later events.
+        if (phase === 'cold-restart' && world.scenario.logRetainedBytesMax !== undefined)
+          for (const machine of world.machines) await checkOldestIsRead(world, machine);
       },
     };
   },
@@ -99,6 +102,19 @@ function lastPurge({ history }: World, head: Head): number {
 function keepsStrandedSet(disk: SimDisk, generation: number): boolean {
   const prefix = `g/${generation}/data/own/replication/`;
   return [...disk.rows.entries(prefix, `${prefix}~`)].some(([row]) => row.includes('/stranded/'));
+}
+
+/** Checks that a secondary could stream from the oldest retained WAL entry. */
+async function checkOldestIsRead(world: World, { name, serving, vault }: Machine): Promise<void> {
+  const standing = world.history.standing(name);
+  if (!serving || vault === undefined || standing === undefined || standing.repairing) return;
+  const { ledger } = vault.core.barrier;
+  const index = ledger.unbrokenFrom();
+  if (index > ledger.head().index) return;
+  const records = await ledger.read(index, 1).catch(() => undefined);
+  // The start moves on after a truncation, or when the read finds damage.
+  if (records?.length === 0 && ledger.unbrokenFrom() === index)
+    world.violate('R19', `${name} keeps record ${index}, and does not return it`);
 }
 
 /** Checks that a WAL entry that counts as retained is on the disk. */
