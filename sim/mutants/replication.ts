@@ -191,6 +191,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     file: 'replication/dr/role-store.ts',
     find: 'this.#assertLegal(transition, next);\n    writeRole(tx, next);',
     replace: "if (transition !== 'demote') writeRole(tx, next);",
+    // A start completes the demotion of a primary that is marked as demoting.
+    also: [
+      {
+        file: 'replication/dr/commands/demote.ts',
+        find: 'await markDemoting(dr, env.clock.now());',
+        replace: ';',
+      },
+    ],
     breaks: 'a restart undoes a demotion',
     profile: 'three-clusters',
   },

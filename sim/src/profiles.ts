@@ -1,7 +1,7 @@
 /** The profiles by name. Each fixes parts of the scenario, and may script the operator and the faults of the safety phase. */
 
 import type { Workflow } from '@holdfast/api/failover';
-import { PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '@holdfast/core/base/limits';
+import { HEARTBEAT_MS, PROCESS_PAUSE_MS, STARTUP_CHECK_MS_MAX } from '@holdfast/core/base/limits';
 import {
   everyElection,
   inTurn,
@@ -746,19 +746,30 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     about: 'planned switchovers from site to site, with clients writing all the time',
     scenario: { ...QUIET, clusters: 3, thinkMs: 100 },
     async story(world, random) {
+      const sometimesRestart = async (machine: Machine) => {
+        if (!random.chance(0.3)) return;
+        machine.crash(random.chance(0.5));
+        await world.scheduler.sleep(random.between(10, 500));
+        await machine.boot();
+      };
       let [primary] = three(world);
       await world.scheduler.sleep(4000);
       for (let round = 0; round < 4; round++) {
         const next = random.pick(world.machines.filter((machine) => machine !== primary));
+        const others = world.machines.filter((machine) => machine !== next);
+        const third = random.pick(others.filter((machine) => machine !== primary));
+        const link = world.network.link(primary.name, third.name);
+        const { latencyMs } = link;
+        // While the primary waits for a distant secondary, it answers heartbeats of the one that already knows of the demotion.
+        if (round === 0 && world.scenario.seed % 2 === 0) link.latencyMs = 1.5 * HEARTBEAT_MS;
         await demote(world, primary);
+        link.latencyMs = latencyMs;
         await promote(world, next);
-        for (const other of world.machines) {
-          if (other === next) continue;
+        // Before update-primary, which stores the role again.
+        await sometimesRestart(primary);
+        for (const other of others) {
           await updatePrimary(world, next, other);
-          if (!random.chance(0.3)) continue;
-          other.crash(random.chance(0.5));
-          await world.scheduler.sleep(random.between(10, 500));
-          await other.boot();
+          await sometimesRestart(other);
         }
         await world.scheduler.sleep(random.between(200, 3000));
         primary = next;
@@ -876,7 +887,17 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
       clients: 3,
       readDelayChance: 0.2,
     },
-    story: (world) => world.scheduler.sleep(9000),
+    async story(world) {
+      const [a] = two(world);
+      await writeSecret(world, a, 'audited', `${CANARY}audited`);
+      for (let i = 0; i < 9; i++) {
+        // A read runs ahead of its request line only while the device is not known to fail, so it must be the first to meet a failure.
+        a.auditFailsOn.add(a.name);
+        await readSecret(world, a, 'audited');
+        a.auditFailsOn.delete(a.name);
+        await world.scheduler.sleep(1000);
+      }
+    },
   },
   tenants: {
     about:
