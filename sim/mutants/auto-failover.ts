@@ -298,6 +298,8 @@ export const AUTO_FAILOVER_MUTANTS: readonly Mutant[] = [
     file: 'replication/dr/witness/client.ts',
     find: 'nonce: uuid(env.entropy)',
     replace: "nonce: ''",
+    // The time of a renewal also makes its content differ.
+    also: [{ file: RENEWER, find: 'time: deps.env.clock.now(),', replace: '' }],
     breaks: 'a renewal repeats the content of the record, so the secondary takes it for silence',
     profile: 'witness-races',
   },

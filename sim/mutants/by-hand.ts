@@ -145,7 +145,7 @@ export const BY_HAND_MUTANTS: readonly Mutant[] = [
     find: 'before === undefined ? await lost.keyring(tx) : undefined',
     replace: 'await lost.keyring(tx)',
     breaks: 'extending a stranded set makes the writes of its own epoch unreadable',
-    profile: 'two-branches',
+    profile: 'damaged-rejoin',
   },
   {
     name: 'an-answer-takes-back-the-end',

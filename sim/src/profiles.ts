@@ -50,7 +50,16 @@ import { losePolicy, loseRevocations, restoreBeforeRevocations } from './actors/
 import { stopAsPlanned } from './actors/rotator.ts';
 import { promotionBehindPartition } from './actors/safety.ts';
 import { troubleSeals } from './actors/seals.ts';
-import { cut, interruptedRejoin, readSecret, rejoin, three, two, writeSecret } from './actors/story.ts';
+import {
+  cut,
+  damagedRejoin,
+  interruptedRejoin,
+  readSecret,
+  rejoin,
+  three,
+  two,
+  writeSecret,
+} from './actors/story.ts';
 import type { Machine } from './world/machine.ts';
 import type { Random } from './world/random.ts';
 import { drawScenario, type Scenario, type Setup, setupOf, withSetup } from './world/scenario.ts';
@@ -1078,6 +1087,12 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     about: 'the same, and the old primary has opened an epoch of its own, under a key that nobody else has',
     scenario: { ...QUIET, clusters: 3, thinkMs: 60, clients: 3 },
     story: (world, random) => interruptedRejoin(world, random, true),
+  },
+  'damaged-rejoin': {
+    about: 'the same, and a bit rots in what the old primary has fetched, once it has the new keyring',
+    scenario: { ...QUIET, clusters: 3, thinkMs: 200, clients: 2, tenants: 0, logRetainedBytesMax: undefined },
+    worlds: FEW_WORLDS,
+    story: damagedRejoin,
   },
   'busy-rejoin': {
     about: 'an old primary far away is brought up to date by one that is written to all the time',

@@ -1,6 +1,8 @@
 /** Silent changes to the content of disks: bit rot, clones, and formats of a later release. */
 import { toHex } from '@holdfast/core/base/bytes';
 import { DR_CODEC } from '@holdfast/core/replication/dr/protocol/frames';
+import { KEYRING_KEY } from '@holdfast/core/storage/barrier/barrier';
+import { DIFFERENCES_PREFIX, PLAN_KEY } from '@holdfast/core/storage/ledger/copy/staged-repair';
 import { CURRENT_ROW, encodeDocument } from '@holdfast/core/storage/ledger/layout/rows';
 import { hashOf } from '../world/crypto.ts';
 import type { SimDisk } from '../world/disk.ts';
@@ -35,6 +37,29 @@ export function rot(
     world.damaged.add(machine.name);
     world.note('fault', `a bit rots on ${machine.name} in ${place}`);
   }
+}
+
+/**
+ * Flips one bit in a staged difference of the next Merkle sync of `machine`, after the commit that replaces the keyring and before
+ * the other differences are applied. That leaves the old head with the new keyring. Resolves at that moment.
+ */
+export function rotNextSync(world: World, machine: Machine, random: Random): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let place: string | undefined;
+  world.observe({
+    committed({ disk, generation, writes }) {
+      if (place !== undefined || disk !== machine.disk) return;
+      const data = `g/${generation}/data/`;
+      const wrote = (key: string) => writes.some((write) => write.key === data + key);
+      if (!wrote(PLAN_KEY) || !wrote(KEYRING_KEY)) return;
+      place = rotRow(disk, data + DIFFERENCES_PREFIX, random);
+      if (place === undefined) return;
+      world.damaged.add(machine.name);
+      world.note('fault', `a bit rots on ${machine.name} in ${place}`);
+      resolve();
+    },
+  });
+  return promise;
 }
 
 function rotRow(disk: SimDisk, prefix: string, random: Random): string | undefined {

@@ -7,6 +7,8 @@ import type { Machine } from '../world/machine.ts';
 import type { Operation } from '../world/operations.ts';
 import type { Random } from '../world/random.ts';
 import type { World } from '../world/world.ts';
+import { CANARY } from './client.ts';
+import { rotNextSync } from './damage.ts';
 import { demote, modeOf, promote, updatePrimary } from './operator.ts';
 
 export function two(world: World): readonly [Machine, Machine] {
@@ -68,6 +70,32 @@ export async function interruptedRejoin(world: World, random: Random, ownEpoch: 
   a.disk.knobs.slowChance = 0;
   await rejoin(world, c, a);
   await world.scheduler.sleep(random.between(500, 3000));
+}
+
+/**
+ * Makes `a` extend its stranded set under another keyring than that of its writes. A sync replaces the keyring and the head
+ * together, even across a crash, so it takes a damaged difference to separate them.
+ */
+export async function damagedRejoin(world: World, random: Random): Promise<void> {
+  const [a, b, c] = three(world);
+  // `c` lacks more than `b`.
+  for (const secondary of [c, b]) {
+    await writeSecret(world, a, `before-${secondary.name}`, `${CANARY}before-${secondary.name}`);
+    await world.scheduler.sleep(random.between(500, 1000));
+    cut(world, a, secondary, false);
+    world.network.reset(a.name, secondary.name);
+  }
+  await demote(world, a);
+  await promote(world, a);
+  await writeSecret(world, a, 'own-epoch', `${CANARY}own-epoch`);
+  await promote(world, b);
+  for (const secondary of [c, b]) cut(world, a, secondary, true);
+  const rotted = rotNextSync(world, a, random);
+  await Promise.all([rejoin(world, b, a), rotted.then(() => b.crash(true))]);
+  await promote(world, c);
+  await rejoin(world, c, a);
+  await world.scheduler.sleep(random.between(500, 3000));
+  await rejoin(world, c, b);
 }
 
 export function writeSecret(world: World, on: Machine, subject: string, value: string): Promise<Operation> {
