@@ -127,7 +127,9 @@ class Reader {
       begun: this.events.length,
       open: this.#descriptors(pid),
     };
-    if (rest.endsWith('<unfinished ...>')) {
+    // Linux frees the descriptor at once, so another thread may get it before the call returns.
+    if (call.name === 'close') call.open.delete(firstNumber(call.args));
+    else if (rest.endsWith('<unfinished ...>')) {
       this.#pending.set(pid, { ...call, args: call.args.slice(0, -'<unfinished ...>'.length) });
     } else this.#done(call, time);
   }
@@ -140,9 +142,6 @@ class Reader {
       case 'openat':
       case 'creat':
         this.#opened(call, result, time);
-        return;
-      case 'close':
-        call.open.delete(firstNumber(call.args));
         return;
       case 'write':
       case 'pwrite64':
