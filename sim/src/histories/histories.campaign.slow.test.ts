@@ -16,7 +16,7 @@ const HISTORIES_A_TEST = 1000;
 
 /** Histories that once failed, and whose fault has no test of its own. The second list failed without the added revocations. */
 const REGRESSIONS = [
-  ...[174, 188, 259, 487, 587, 732].map((seed) => historyOf(seed)),
+  ...[174, 188, 259, 487, 587, 732, 234479551].map((seed) => historyOf(seed)),
   ...[
     1919, 1973, 2026, 2029, 2328, 2711, 2727, 2866, 3291, 3713, 3780, 563495300, 563497560, 563500539,
     563502853, 563504239, 700004328, 700004459, 700004777, 700005162, 701008414, 705001111,

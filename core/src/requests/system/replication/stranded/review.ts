@@ -13,7 +13,7 @@ import { paceOf } from '../../../../base/pace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import { orAborted } from '../../../../base/scope.ts';
 import { familyOf, type KeyTable, keyMaterialPath } from '../../../../model/logical/key-table.ts';
-import { removedBy } from '../../../../model/mounts/deletions.ts';
+import { isBeingDeleted, removedBy } from '../../../../model/mounts/deletions.ts';
 import { mountRequestPath } from '../../../../model/mounts/mount.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { putReview, type Review, reviewOf } from '../../../../replication/skeleton/stranded/review.ts';
@@ -248,9 +248,11 @@ async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: Mount
       // A new lease that cannot be put back is the only record of a secret that may still work.
       if (plan === undefined)
         hasMore ||= write.how.kind !== 'lease' || write.changes.some(({ value, was }) => value && !was);
-      if (plan === undefined || plan.state === 'same' || plan.state === 'done') return;
+      // The keys of a disabled mount can still be read until its purge.
+      const losesKey = hasKeyMaterial(write) && (await isBeingDeleted(tx, write.owner.mount));
+      if (plan === undefined || (!losesKey && (plan.state === 'same' || plan.state === 'done'))) return;
       hasMore = true;
-      if (mayHoldKey && (await addsKey(tx, write, plan))) keys.push(write.path);
+      if (losesKey || (mayHoldKey && (await addsKey(tx, write, plan)))) keys.push(write.path);
     });
   }
   return { keys: [...keys, ...orphaned.names()], hasMore };
