@@ -48,8 +48,8 @@ const EDITS: readonly Mutant[] = [
   {
     name: 'a-sole-key-is-dropped',
     file: REVIEW,
-    find: 'if (mayHoldKey && (await addsKey(',
-    replace: 'if (false && (await addsKey(',
+    find: '(mayHoldKey && (await addsKey(',
+    replace: '(false && (await addsKey(',
     breaks: 'a stranded set with the only copy of a key can be dropped',
   },
   {
