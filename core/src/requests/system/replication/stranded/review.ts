@@ -14,7 +14,8 @@ import { Refusal } from '../../../../base/refusal.ts';
 import { orAborted } from '../../../../base/scope.ts';
 import { familyOf, type KeyTable, keyMaterialPath } from '../../../../model/logical/key-table.ts';
 import { isBeingDeleted, removedBy } from '../../../../model/mounts/deletions.ts';
-import { mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
+import { isNamespaceDeleted } from '../../../../model/mounts/tombstones.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
 import { putReview, type Review, reviewOf } from '../../../../replication/skeleton/stranded/review.ts';
 import type { StrandedSet } from '../../../../replication/skeleton/stranded/set.ts';
@@ -248,8 +249,7 @@ async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: Mount
       // A new lease that cannot be put back is the only record of a secret that may still work.
       if (plan === undefined)
         hasMore ||= write.how.kind !== 'lease' || write.changes.some(({ value, was }) => value && !was);
-      // The keys of a disabled mount can still be read until its purge.
-      const losesKey = hasKeyMaterial(write) && (await isBeingDeleted(tx, write.owner.mount));
+      const losesKey = hasKeyMaterial(write) && (await awaitsPurge(tx, write.owner.mount));
       if (plan === undefined || (!losesKey && (plan.state === 'same' || plan.state === 'done'))) return;
       hasMore = true;
       if (losesKey || (mayHoldKey && (await addsKey(tx, write, plan)))) keys.push(write.path);
@@ -290,6 +290,12 @@ class KeysWithoutMount {
   names(): ReadonlySet<string> {
     return new Set(this.#mounts.values().flatMap((names) => names.values()));
   }
+}
+
+/** Whether a mount is disabled, or its namespace deleted. Its keys can still be read until its purge. */
+async function awaitsPurge(tx: Tx, mount: MountEntry): Promise<boolean> {
+  if (await isBeingDeleted(tx, mount)) return true;
+  return mount.namespace !== undefined && isNamespaceDeleted(tx, mount.namespace.id);
 }
 
 function hasKeyMaterial({ owner, changes }: LostWrite): boolean {
