@@ -29,7 +29,7 @@ export function areasIn(folder: string): readonly string[] {
   return readdirSync(new URL(folder, import.meta.url)).map((file) => file.replace(/\.ts$/, ''));
 }
 
-/** Returns the items that the environment variable names, or all. */
+/** Returns the items that the environment variable names, or else `byDefault`. */
 export function selected<T extends string>(
   variable: string,
   all: readonly T[],
