@@ -3,6 +3,7 @@
 import type { Measurement, Sizes } from './measurement.ts';
 import { linkCuts, siteLosses, wan } from './measurements/auto-failover.ts';
 import { background } from './measurements/background.ts';
+import { bucket } from './measurements/bucket.ts';
 import { bulkheads } from './measurements/bulkheads.ts';
 import { catchUp } from './measurements/catch-up.ts';
 import { certificates } from './measurements/certificates.ts';
@@ -86,6 +87,7 @@ const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Measurement>>>>
     'stored-certs': storedCertificates,
     'large-raft': largeRaft,
     recover,
+    bucket,
     'vault-snapshot': vaultSnapshot,
     export: exportData,
     tokens,

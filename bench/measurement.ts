@@ -20,6 +20,7 @@ export const SIZES = {
   secondaries: { means: 'live and dead secondaries', tiny: 2 },
   subscribers: { means: 'event subscribers, each with its own secret', tiny: 20 },
   keys: { means: 'secrets in one LIST', tiny: 100 },
+  days: { means: 'days of backups', tiny: 1 },
   entities: { means: 'identity entities', tiny: 50 },
 } as const;
 

@@ -33,6 +33,11 @@ export const ASKED: Asked | undefined = JSON.parse(process.env['HOLDFAST_TEST_AS
 
 const IS_FULL = process.env['HOLDFAST_TEST_FULL'] === 'true';
 
+/** Whether the search has no time for another part. Its length is then the same on every machine, and a faster one tries more. */
+export function isOutOfTime(): boolean {
+  return !IS_FULL && ASKED === undefined && Date.now() > Number(process.env['HOLDFAST_TEST_LAST_START']);
+}
+
 /** `full` is the size for `--full`, where the proof has no time for it. */
 export function sized<T>(sizes: { readonly gate: T; readonly proof: T; readonly full?: T }): T {
   if (!IS_PROOF) return sizes.gate;

@@ -309,6 +309,11 @@ export function needMinio(): string {
   return found === '' ? condaProgram('minio', 'minio-server', MINIO_VERSION) : found;
 }
 
+/** Path of SeaweedFS, whose one program has an S3 server. */
+export function needSeaweedFs(): string {
+  return condaProgram('weed', 'seaweedfs', '4.18');
+}
+
 /** Path of HashiCorp's Vault, as conda-forge builds it. */
 export function needVault(version = '2.0.1'): string {
   return condaProgram('vault', 'vault', version);

@@ -26,6 +26,8 @@ const MINUTES_MAX: Readonly<Record<Purpose, Readonly<Record<Tier, number>>>> = {
 };
 /** A named campaign has the size that was asked for. */
 const ASKED_MINUTES_MAX = 14 * 24 * 60;
+/** The search starts no further worlds after this time, so that it ends within an hour. */
+const SEARCH_STARTS_MS = 50 * 60_000;
 /** After an interruption, for removing servers, mounts and network namespaces. */
 const TEARDOWN_MS_MAX = 30_000;
 
@@ -74,6 +76,7 @@ export async function runSuite(
     HOLDFAST_TEST_PURPOSE: purpose,
     HOLDFAST_TEST_SEED: `${seed}`,
     HOLDFAST_TEST_FULL: `${isFull}`,
+    ...(purpose === 'search' && { HOLDFAST_TEST_LAST_START: `${performance.timeOrigin + SEARCH_STARTS_MS}` }),
     HOLDFAST_TEST_ASKED: JSON.stringify({ asked }),
   };
 

@@ -135,6 +135,8 @@ export type BackupFiles = {
     readonly bytes: number;
     readonly lineage: string;
     readonly restorable: boolean;
+    /** The file was overwritten or deleted, and the bucket has kept an earlier version. */
+    readonly earlier_version?: true;
   }[];
 };
 
@@ -149,6 +151,8 @@ export type BackupRestored = {
   readonly sealed?: boolean;
   /** The backup has a root key that this cluster never had: none of its data is kept, and its tokens stop working. */
   readonly replaced?: true;
+  /** The files are verified, and the restore continues once their key shares are submitted to sys/unseal. No `index` or `root`. */
+  readonly awaits_keys?: true;
   /** With `replaced`: those of `warnings` that are about the backup itself. */
   readonly notices?: readonly string[];
   /** What a dry run has not checked, what the stranded set of a restore lacks, or that earlier key shares apply again. */

@@ -25,6 +25,8 @@ export type LoadedSnapshotStatus = {
   readonly before_deletion?: string;
   /** The index of its last WAL entry, once it is ready. */
   readonly index?: number;
+  /** Says that earlier versions of the files are read. */
+  readonly warnings?: readonly string[];
   readonly done_bytes: number;
   /** 0 when unknown. */
   readonly total_bytes: number;

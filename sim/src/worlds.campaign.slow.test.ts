@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { ASKED, SEED, sized } from '../../tools/campaign.ts';
+import { ASKED, isOutOfTime, SEED, sized } from '../../tools/campaign.ts';
 import { OUTAGES } from './checkers/r56-whoever-may-serve-does.ts';
 import { PROFILES, scenarioOf } from './profiles.ts';
 import { type Result, runScenario } from './run.ts';
@@ -16,6 +16,8 @@ const WORLDS_PER_PROFILE = 12;
 const SWARM_WORLDS = sized({ gate: 10, proof: 100 });
 /** An interrupted search repeats at most this many. */
 const WORLDS_A_TEST = 100;
+/** About two of each profile, however slow the machine is. */
+const WORLDS_MIN = 300;
 const FAILURES_MAX = 5;
 const LINES_SHOWN = 25;
 
@@ -23,12 +25,16 @@ const SETUP = SETUPS.find((name) => name === ASKED?.setup);
 assert.equal(SETUP, ASKED?.setup, `--setup is one of ${SETUPS.join(', ')}`);
 
 const ALL = (ASKED?.cases.length ? ASKED.cases : Object.keys(PROFILES))
-  .flatMap(scenariosOf)
-  .map((scenario) => (ASKED?.['real-crypto'] ? { ...scenario, realCrypto: true } : scenario));
+  .flatMap((profile) =>
+    scenariosOf(profile).map((scenario, at, all) => ({ scenario, share: at / all.length })),
+  )
+  // A search that runs out of time has then tried the same share of each profile.
+  .sort((a, b) => a.share - b.share)
+  .map(({ scenario }) => (ASKED?.['real-crypto'] ? { ...scenario, realCrypto: true } : scenario));
 
-for (let first = 0; first < ALL.length; first += WORLDS_A_TEST) {
+for (let first = 0; first < ALL.length && (first < WORLDS_MIN || !isOutOfTime()); first += WORLDS_A_TEST) {
   const some = ALL.slice(first, first + WORLDS_A_TEST);
-  test(`nothing is violated in worlds ${first + 1} to ${first + some.length} of ${ALL.length}`, (t) =>
+  await test(`nothing is violated in worlds ${first + 1} to ${first + some.length} of ${ALL.length}`, (t) =>
     check(t, some));
 }
 

@@ -1,8 +1,9 @@
 /** Snapshots of running servers, and how a restored server behaves in a replication set that continued without it. */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, truncateSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { rejoin, Site, startPair, startSite } from '../../tools/cluster/builder.ts';
 import { Cluster } from '../../tools/cluster/cluster.ts';
 import { Load } from '../../tools/cluster/load.ts';
@@ -180,4 +181,31 @@ test('the CLI recovers items from a snapshot file and from the backups, with the
   for (const path of ['secret/data/app', 'secret/data/copy', 'payments/data/card'])
     assert.equal((await a.read(path)).data.v, 'old');
   assert.equal((await a.call('LIST', 'sys/storage/raft/snapshot-load')).status, 404);
+});
+
+test('no snapshot and no backup file shows the name of a secret, mount, namespace, user, policy or node', async (t) => {
+  const a = await startSite(t, 'planted-node');
+  const folder = join(a.node.folder, 'backups');
+  await a.must('POST', 'sys/mounts/planted-mount', { type: 'kv' });
+  await a.must('POST', 'sys/namespaces/planted-tenant', {});
+  await a.must('POST', 'sys/auth/planted-login', { type: 'userpass' });
+  const plant = async (name: string) => {
+    await a.put(`planted-folder/${name}`, 'x');
+    await a.must('POST', `planted-mount/${name}`, { value: 'x' });
+    await a.must('POST', `auth/planted-login/users/${name}`, { password: 'password' });
+    await a.must('POST', 'identity/group', { name });
+    await a.putPolicy(name, 'path "x" { capabilities = ["read"] }');
+    await a.command('operator', 'dr', 'backup', 'configure', `-to=${folder}`, 'main');
+    await a.command('operator', 'dr', 'backup', 'run');
+  };
+  await a.mountSecrets();
+  for (const name of ['planted-first', 'planted-second']) await plant(name);
+  const files = [await save(a), ...readdirSync(folder).map((name) => join(folder, name))];
+  assert.ok(files.some((file) => file.endsWith('.inc')));
+  for (const file of files)
+    assert.doesNotMatch(
+      gunzipSync(readFileSync(file)).toString('latin1'),
+      /planted-|shared\/|local\/|127\.0\./,
+      file,
+    );
 });

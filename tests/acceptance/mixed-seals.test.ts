@@ -111,7 +111,7 @@ test('a pair with a transit seal and a static seal', async (t) => {
     const other = await startSite(t, 'other', { seal: staticSeal() });
     await other.command('operator', 'raft', 'snapshot', 'inspect', snapshot);
     const said = await other.command('operator', 'raft', 'snapshot', 'restore', '-force', snapshot);
-    assert.match(said, /The server is sealed.*operator unseal -recover/s);
+    assert.match(said, /The server is sealed: the restore needs \d of the recovery keys.*operator unseal/s);
     for (const key of a.keys.slice(0, a.threshold)) await other.command(...recover, key);
     other.rootToken = a.rootToken;
     await until('it is fully wrapped', async () =>

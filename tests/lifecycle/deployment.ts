@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
+import type { GivenSettings } from '@holdfast/core/backup/settings';
 import { DR, PERFORMANCE } from '../../tools/cluster/builder.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
 import type { PluginDirectory } from '../../tools/cluster/plugin-directory.ts';
@@ -70,6 +71,8 @@ export class Deployment {
   readonly localTenants: string[] = [];
   snapshot: Saved | undefined;
   backup: Saved | undefined;
+  /** The settings that name the destination of the backups, once a step has needed them. */
+  destination: Promise<GivenSettings> | undefined;
 
   constructor(parts: Parts) {
     this.world = parts.world;

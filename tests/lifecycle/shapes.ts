@@ -1,4 +1,5 @@
 /** The deployments that a run can start from. Each has a primary and a DR secondary. */
+import type { STORES } from '../../tools/cluster/bucket.ts';
 import type { SourceName } from '../proof/convert/source.ts';
 
 export type Migration = { readonly from: SourceName; readonly by: 'restore' | 'standby' };
@@ -18,6 +19,8 @@ export type Shape = {
   /** From `deploy generate` and `deploy up`, with HAProxy and an etcd witness, and without a root token. */
   readonly production?: true;
   readonly namespaces?: true;
+  /** The backups go to a distant bucket of this server, which has a month of another cluster's files. */
+  readonly bucket?: (typeof STORES)[number];
   /** Where the clients start, and how the primary gets that server's data. */
   readonly migration?: Migration;
   /** The last release creates the clusters, and runs them until they are upgraded. */
@@ -32,7 +35,14 @@ const FEATURES = { performance: 1, namespaces: true } as const;
 
 export const SHAPES: readonly Shape[] = [
   { name: 'raft', about: 'three Raft nodes', storage: 'raft', nodes: THREE, ...FEATURES },
-  { name: 'raft-dr', about: 'three Raft nodes, only DR', storage: 'raft', nodes: THREE, seal: 'auto' },
+  {
+    name: 'raft-dr',
+    about: 'three Raft nodes, only DR',
+    storage: 'raft',
+    nodes: THREE,
+    seal: 'auto',
+    bucket: 'MinIO',
+  },
   {
     name: 'raft-small',
     about: 'three Raft nodes, and a DR secondary of one',
@@ -41,7 +51,14 @@ export const SHAPES: readonly Shape[] = [
     smallSecondary: true,
   },
   { name: 'single', about: 'one node', storage: 'raft', nodes: ONE, ...FEATURES },
-  { name: 'growing', about: 'one node that others join', storage: 'raft', nodes: GROWING, performance: 3 },
+  {
+    name: 'growing',
+    about: 'one node that others join',
+    storage: 'raft',
+    nodes: GROWING,
+    performance: 3,
+    bucket: 'SeaweedFS',
+  },
   { name: 'postgresql', about: 'two nodes on PostgreSQL', storage: 'postgresql', nodes: TWO, ...FEATURES },
   { name: 'etcd', about: 'two nodes on an external etcd', storage: 'etcd', nodes: TWO, ...FEATURES },
   {

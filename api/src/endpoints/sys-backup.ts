@@ -31,7 +31,7 @@ const DESTINATION = {
     type: 'string',
     pasted: true,
     sensitive: true,
-    description: 'Token of temporary keys.',
+    description: 'Token of temporary keys. They can list and restore files, and a schedule refuses them.',
   },
   aws_s3_force_path_style: {
     type: 'bool',

@@ -284,7 +284,7 @@ const ALSO_PENDING = { ...LONG_RUNNING, duringRestore: true } as const;
 
 export const sysStorageRaftConversion = declareSys({
   path: 'storage/raft/conversion',
-  synopsis: 'Shows or cancels the latest restore or dry run of a Vault or OpenBao snapshot.',
+  synopsis: 'Shows or cancels the latest restore that needs key shares, or dry run.',
   description: `Until a restore has completed, the tokens of the former data are valid here. Afterwards those of the source are.
 The report of a restore is stored; that of a dry run is kept in the memory of the active node.`,
   fields: {

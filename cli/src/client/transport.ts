@@ -21,6 +21,9 @@ const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 /** Wait before the nth retry, times n and with jitter. Vault's client waits 1 to 1.5 s, too. */
 const RETRY_WAIT_MS = 1_000;
 
+/** TCP probes notice a host that has vanished during a request without a timeout. */
+const PROBE_AFTER_MS = 30_000;
+
 export type Exchange = {
   readonly method: string;
   readonly url: string;
@@ -43,7 +46,7 @@ export type HttpResponse = {
 export type TransportSettings = {
   readonly tls: TlsFiles;
   readonly maxRetries: number;
-  /** Timeout for the whole exchange, including retries, in milliseconds. */
+  /** Timeout for the whole exchange, including retries, in milliseconds. Infinity waits as long as the server is there. */
   readonly timeoutMs: number;
   /** VAULT_PROXY_ADDR, or else HTTP_PROXY, HTTPS_PROXY and NO_PROXY. */
   readonly proxyEnv: Variables | undefined;
@@ -57,7 +60,7 @@ export type TransportSettings = {
 export async function exchange(
   settings: TransportSettings,
   request: Exchange,
-  { retries = settings.maxRetries, signal = AbortSignal.timeout(settings.timeoutMs) } = {},
+  { retries = settings.maxRetries, signal = deadlineOf(settings) } = {},
 ): Promise<HttpResponse> {
   for (let retry = 0; ; retry += 1) {
     const last = retry >= retries;
@@ -69,6 +72,10 @@ export async function exchange(
     }
     await pauseBeforeRetry(settings, retry);
   }
+}
+
+function deadlineOf({ timeoutMs }: TransportSettings): AbortSignal {
+  return Number.isFinite(timeoutMs) ? AbortSignal.timeout(timeoutMs) : new AbortController().signal;
 }
 
 /** Waits before a retry, longer for each one and with jitter. `retry` counts from 0. */
@@ -146,10 +153,14 @@ async function send<T>(
   const { promise, resolve, reject } = Promise.withResolvers<T>();
   const proxy = proxyOf(settings, request, url);
   const { tls, agent } = routeOf(url, proxy, settings);
+  const isLong = body !== undefined || !Number.isFinite(settings.timeoutMs);
+  // The server's interim responses keep the connection open at a load balancer.
+  const headers = { ...headerObject(request), ...(isLong && { Prefer: 'processing' }) };
   const sent = openRequest(
     { url, tls, proxy, socketPath: request.socketPath },
-    { method: request.method, headers: headerObject(request), signal, agent },
+    { method: request.method, headers, signal, agent },
   );
+  if (isLong) sent.setSocketKeepAlive(true, PROBE_AFTER_MS);
   sent.on('response', (response) => take(response).then(resolve, reject)).on('error', reject);
   if (body === undefined) sent.end(request.body);
   else body.on('error', (error) => sent.destroy(error)).pipe(sent);

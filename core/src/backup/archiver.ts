@@ -11,8 +11,9 @@ import { assert } from '../base/assert.ts';
 import { backupThrottle } from '../base/budget.ts';
 import type { Signal } from '../base/env.ts';
 import { Mutex } from '../base/mutex.ts';
-import { mapPaced, paceOf } from '../base/pace.ts';
+import { paceOf } from '../base/pace.ts';
 import { Fault } from '../base/refusal.ts';
+import { allEnded } from '../base/scope.ts';
 import { isFarFuture } from '../base/steady-clock.ts';
 import { adoptedAt } from '../replication/dr/adopted-damage.ts';
 import { hashAt } from '../replication/sync/fork.ts';
@@ -27,20 +28,26 @@ import {
   type FileNameInfo,
   fileName,
   indexOf,
-  listFiles,
   type Point,
   pointOf,
   type Tip,
 } from './file-name.ts';
 import { gapText, missingText } from './gap.ts';
 import { ancestryOf, currentBranch, deletable, ownFiles } from './history.ts';
+import { Listing } from './listing.ts';
+import { firstLevel, isWithin } from './merge-plan.ts';
 import type { Settings } from './settings.ts';
 
 /** Receives the fraction of a task that is done, from 0 to 1. */
 export type Progress = (fraction: number) => void;
 
+/** What the recovery window has recorded: whether a time is lost, and whether a file has failed its checks. */
+type KnownDamage = { isLost(time: number): boolean; isCorrupt(file: BackupFile): boolean };
+
 /** What a file covers. */
-type Extent = Pick<FileNameInfo, 'time' | 'from' | 'to'>;
+type Extent = Pick<FileNameInfo, 'time' | 'from' | 'to' | 'level'>;
+
+const DELETES_AT_ONCE = 16;
 
 export class Archiver {
   catalog: Catalog = new Catalog();
@@ -57,11 +64,19 @@ export class Archiver {
   shortfall = '';
   /** Why expired files were not deleted; '' if all were. */
   retentionWarning = '';
+  /** Whether the destination has denied a delete since the last pruning began. */
+  deniesDeletes = false;
+  /** The files of this lineage in the last listing, also those of other histories. */
+  related: readonly BackupFile[] = [];
+  /** The files that a merged one has replaced. */
+  redundant: readonly BackupFile[] = [];
+  /** Counts the pages of all listings. */
+  responses = 0;
   readonly #deps: BackupDeps;
+  readonly #listing: Listing;
   readonly #settings: Settings;
   readonly #signal: Signal;
-  /** Whether a time is in a lost part of the recovery window. */
-  readonly #isLost: (time: number) => boolean;
+  readonly #window: KnownDamage;
   /** Serializes incremental backups and listings of the destination, in the order of their heads. */
   readonly #lock = new Mutex();
   /** The refresh that is waiting for the lock. Callers that arrive meanwhile share it. */
@@ -74,13 +89,12 @@ export class Archiver {
   #sizes = new Map<string, number>();
   /** The digest of the signed reports at the last incremental backup. The next one has them only if they have changed. */
   #archivedReports = '';
-  /** The files of this lineage in the last listing, also those of other histories. */
-  #related: readonly BackupFile[] = [];
 
-  constructor(deps: BackupDeps, settings: Settings, signal: Signal, isLost: (time: number) => boolean) {
-    this.#isLost = isLost;
+  constructor(deps: BackupDeps, settings: Settings, signal: Signal, window: KnownDamage) {
+    this.#window = window;
     this.#deps = deps;
     this.#settings = settings;
+    this.#listing = new Listing(deps.env, settings.file_prefix);
     this.#signal = signal;
   }
 
@@ -93,9 +107,10 @@ export class Archiver {
     return this.#missing ?? (this.isIncremental ? this.tip : this.lastFull);
   }
 
-  /** Marks a listed file as damaged when it has shrunk. */
-  withDamageFlag(file: BackupFile): BackupFile {
-    return file.bytes < (this.#sizes.get(file.name) ?? 0) ? { ...file, isDamaged: true } : file;
+  /** Marks a listed file as damaged when it has shrunk, and as corrupt when it has failed its checks. */
+  withFlags(file: BackupFile): BackupFile {
+    if (file.bytes < (this.#sizes.get(file.name) ?? 0)) return { ...file, isDamaged: true };
+    return this.#window.isCorrupt(file) ? { ...file, isCorrupt: true } : file;
   }
 
   /** The files that have shrunk, with their former sizes. */
@@ -133,22 +148,17 @@ export class Archiver {
   async #read(): Promise<void> {
     const { env, barrier } = this.#deps;
     const pace = paceOf(env);
-    const listed = await listFiles(
-      await this.destination(),
-      this.#settings.file_prefix,
-      pace,
-      env.clock.now(),
-    );
     const ancestry = ancestryOf(barrier);
     const sizes = new Map<string, number>();
-    const related = await mapPaced(
-      listed.filter(({ lineage }) => lineage === ancestry.lineage),
-      pace,
-      (file) => {
+    const listed = await this.#listing.read(await this.destination(), {
+      annotated: (file) => {
+        if (file.lineage !== ancestry.lineage) return file;
         sizes.set(file.name, Math.max(file.bytes, this.#sizes.get(file.name) ?? 0));
-        return this.withDamageFlag(file);
+        return this.withFlags(file);
       },
-    );
+      responded: () => this.responses++,
+    });
+    const related = listed.files.filter(({ lineage }) => lineage === ancestry.lineage);
     const catalog = await Catalog.of(ownFiles(related, ancestry), pace);
     const tip = await this.#tipIn(catalog);
     const { stored } = this;
@@ -157,7 +167,8 @@ export class Archiver {
     if (tip?.to !== this.tip?.to) this.tip = tip && { to: tip.to, time: Math.min(tip.time, env.clock.now()) };
     this.catalog = catalog;
     this.#sizes = sizes;
-    this.#related = related;
+    this.related = related;
+    this.redundant = listed.redundant;
     this.lastFull = catalog
       .fullBackups(this.isIncremental ? tip?.to : undefined)
       .find(({ time }) => !isFarFuture(time, env.clock.now()));
@@ -200,10 +211,26 @@ export class Archiver {
       assert(end !== undefined, 'the snapshot has no end');
       return end;
     });
-    await this.refreshCatalog();
-    if (!this.catalog.fullBackups().some(({ name }) => name === file.name))
-      throw new Fault(`the destination accepted ${file.name}, but does not list it with its full size`);
+    await this.#mustBeListed(file);
     this.#caughtUp();
+  }
+
+  /** `stored` is called before the destination is listed again. */
+  async storeMerged(archive: Archive, extent: Extent, stored: (file: BackupFile) => void): Promise<void> {
+    const file = await this.#store(archive, async () => extent);
+    stored(file);
+    await this.#mustBeListed(file);
+  }
+
+  async #mustBeListed({ name }: BackupFile): Promise<void> {
+    const isListed = () => this.catalog.files.some((file) => file.name === name && !file.isDamaged);
+    await this.refreshCatalog();
+    if (isListed()) return;
+    // A long listing is read again only at its end.
+    this.#listing.forget();
+    await this.refreshCatalog();
+    if (!isListed())
+      throw new Fault(`the destination accepted ${name}, but does not list it with its full size`);
   }
 
   #incrementalBackupTo(head: Head, time: number, evenEmpty: boolean, progress?: Progress): Promise<void> {
@@ -232,7 +259,9 @@ export class Archiver {
           reports !== this.#archivedReports,
         );
         try {
-          this.catalog.add(await this.#store(archive, async () => ({ time, from, to })));
+          this.catalog.add(
+            await this.#store(archive, async (bytes) => ({ time, from, to, level: firstLevel(bytes) })),
+          );
         } catch (error) {
           if (await this.#isInWal(from)) throw error;
           // An entry turned out to be damaged, or was truncated meanwhile.
@@ -252,13 +281,20 @@ export class Archiver {
     this.shortfall = '';
   }
 
-  async #store(archive: Archive, ended: () => Promise<Extent>): Promise<BackupFile> {
+  async #store(archive: Archive, ended: (bytes: number) => Promise<Extent>): Promise<BackupFile> {
     const { storage_type, local_max_space, file_prefix } = this.#settings;
     const packed = await requireBackupIo(this.#deps).pack(archive);
     try {
       const ancestry = ancestryOf(this.#deps.barrier);
-      const facts = { ...(await ended()), lineage: ancestry.lineage, branch: currentBranch(ancestry) };
-      const needed = this.catalog.bytes + packed.length;
+      const facts = {
+        ...(await ended(packed.length)),
+        lineage: ancestry.lineage,
+        branch: currentBranch(ancestry),
+      };
+      const needed = this.redundant.reduce(
+        (sum, { bytes }) => sum + bytes,
+        this.catalog.bytes + packed.length,
+      );
       if (storage_type === 'local' && local_max_space > 0 && needed > local_max_space) {
         throw new Fault(
           `the files would need ${needed} bytes: raise local_max_space, which is ${local_max_space}`,
@@ -281,7 +317,7 @@ export class Archiver {
     const [settings, now] = [this.#settings, env.clock.now()];
     const members = [identity(), ...replication.guard.following()].flatMap((one) => one?.clusterId ?? []);
     const expired = deletable(
-      this.#related,
+      this.related,
       await this.catalog.expired(settings, newest.to, now, paceOf(env)),
       {
         ...ancestryOf(barrier),
@@ -291,17 +327,35 @@ export class Archiver {
       },
     );
     this.retentionWarning = '';
+    this.deniesDeletes = false;
     if (expired.length === 0) return;
     if (barrier.ledger.integrity.isDamaged) {
       this.retentionWarning = 'the stored data is damaged, so expired files stay until it is repaired';
       return;
     }
+    // Without their merged file, the files that it has replaced would count as a gap.
+    const merged = expired.filter(({ level }) => level);
+    const replaced = this.redundant.filter((file) =>
+      merged.some((one) => file.time <= one.time && isWithin(file, one)),
+    );
+    await this.delete([...replaced, ...expired]);
+  }
+
+  /** Deletes `files` in their order, several at a time. A destination that denies it gets a warning. */
+  async delete(files: readonly BackupFile[]): Promise<void> {
     const destination = await this.destination();
     try {
-      for (const { name } of expired) await destination.delete(name);
+      // The first request goes alone, since all may be denied.
+      for (let at = 0; at < files.length;) {
+        const batch = files.slice(at, at === 0 ? 1 : at + Math.min(destination.parallel, DELETES_AT_ONCE));
+        await allEnded(batch.map(({ name }) => destination.delete(name)));
+        await this.#lock.run(async () => this.#listing.forget(batch));
+        at += batch.length;
+      }
     } catch (error) {
       if (!(error instanceof DeleteDenied)) throw error;
       this.retentionWarning = deleteDeniedText(error);
+      this.deniesDeletes = true;
     }
     await this.refreshCatalog();
   }
@@ -310,7 +364,7 @@ export class Archiver {
     // Files that were copied back end before the next full backup. If the WAL still reaches them, continue from there to fill the
     // gap.
     const ends = this.isIncremental ? catalog.spans().slice(0, -1) : [];
-    for (const { to } of ends.filter((span) => this.#isLost(span.to + 1))) {
+    for (const { to } of ends.filter((span) => this.#window.isLost(span.to + 1))) {
       const file = catalog.files.findLast((one) => one.time === to && catalog.isRestorable(one));
       if (file !== undefined && (await this.#isInWal(file.to))) return file;
     }

@@ -35,21 +35,22 @@ import { incompleteText } from '../replication/skeleton/stranded/set.ts';
 import type { WalFollower } from '../replication/sync/retention.ts';
 import { putJson } from '../storage/barrier/json-entry.ts';
 import type { ReadTx } from '../storage/barrier/store.ts';
-import type { Ledger } from '../storage/ledger/ledger.ts';
 import { isAwaitingData } from '../storage/seal/awaiting-data.ts';
 import { type Archiver, deleteDeniedText } from './archiver.ts';
 import { rankBackups, withAnyBackup, withCause } from './choice.ts';
 import { type BackupDeps, DeleteDenied, type Destination, requireBackupIo } from './deps.ts';
 import { accessCheck, NO_BACKUP, scheduleCheck } from './doctor-checks.ts';
-import { indexOf, lineageOf } from './file-name.ts';
-import { fillLedger } from './fill.ts';
+import { type BackupFile, indexOf, lineageOf } from './file-name.ts';
+import type { ReadListener } from './fill.ts';
 import { givenKeysOf } from './given-keys.ts';
+import { listAll } from './listing.ts';
 import { type LoadPlan, NOT_BACKED_UP, planBefore, requestedDeletions } from './loaded/before-deletion.ts';
 import { LoadedSnapshots } from './loaded/snapshots.ts';
 import { backupSource, OF_OTHER_CLUSTER } from './loaded/sources.ts';
 import { parseMoment } from './moment.ts';
 import { AccessProbes, accessOfNodes, destinationId } from './node-access.ts';
 import { TOKEN_REPLACED, tokenForecast, tokenOutcome } from './own-token.ts';
+import { planFiles } from './plan-files.ts';
 import { repairFromBackup } from './repair.ts';
 import {
   FULL_REQUESTED_PREFIX,
@@ -64,9 +65,9 @@ import {
   DEFAULTS,
   endpointWarnings,
   type GivenSettings,
-  mergeSettings,
   PLAIN_NAME,
   type Settings,
+  settingsToStore,
   shareFiles,
   urlOf,
   warningsOf,
@@ -80,12 +81,16 @@ import {
   type RestoreRequest,
   type Source,
   type SourceRequest,
+  versionWarnings,
+  withVersionsHint,
 } from './source.ts';
 import { sourceSettings } from './source-settings.ts';
+import { type RestoreHost, restoreFiles } from './unlock.ts';
 import { readWalSince, type WalReader } from './wal-since.ts';
 import { windowCheck, windowGauges, windowReport } from './window-report.ts';
 
 const BACKUPS_MAX = 32;
+const CORRUPT_FILES_MAX = 100;
 /**
  * A DR secondary retains the WAL for one incremental interval plus this margin, in which its primary may still have been storing
  * that backup.
@@ -116,6 +121,8 @@ export class Backups {
   /** The probes of the destinations. Present only on a node that takes no backups itself. */
   #probes: AccessProbes | undefined;
   #stopping: Promise<unknown> = Promise.resolve();
+  /** The names of files that failed their checks, and that no schedule keeps track of. */
+  #corrupt: readonly string[] = [];
   #restoring: BackupStatus['restoring'] = null;
   /** Earlier WAL heads of a DR secondary, oldest first. */
   #heads: readonly { readonly index: number; readonly time: number }[] = [];
@@ -186,7 +193,7 @@ export class Backups {
       const before = stored.find((backup) => backup.name === name);
       if (!before && stored.length >= BACKUPS_MAX)
         throw badRequest(`a cluster has at most ${BACKUPS_MAX} backups`);
-      const settings = mergeSettings(before?.settings ?? defaults, given);
+      const settings = settingsToStore(before?.settings ?? defaults, given);
       if (this.#isOfOriginal(settings)) throw copyRefusal(WRITES_TO_ORIGINAL);
       const conflicting = stored.find((other) => other !== before && shareFiles(other.settings, settings));
       if (conflicting !== undefined) {
@@ -252,7 +259,9 @@ export class Backups {
   }
 
   async status(): Promise<BackupStatus> {
-    await Promise.all([...this.#schedules.values()].map((schedule) => schedule.refresh()));
+    await Promise.all(
+      [...this.#schedules.values()].map((schedule) => schedule.refresh(this.#restoring !== null)),
+    );
     for (const { window } of this.#schedules.values()) await window.firstReports();
     await this.#probing()?.probeNow();
     const backups = (await this.#stored()).map((backup): BackupRow => {
@@ -353,7 +362,7 @@ export class Backups {
   async restore(
     request: RestoreRequest,
     caller: Caller | undefined,
-    { seal, order }: Pick<RestoreOptions, 'seal' | 'order'>,
+    { order, ...host }: RestoreHost & Pick<RestoreOptions, 'order'>,
   ): Promise<BackupRestored> {
     const { force, dry_run, keep_keys: keepsKeys, revive_credentials: revivesCredentials } = request;
     mustChooseKeys(force, keepsKeys);
@@ -364,6 +373,7 @@ export class Backups {
     const failure = request.time && (await this.#catchUp(archiver, archiver?.refreshedAt === undefined));
     const stored = archiver?.stored;
     const source = await this.#open(settings);
+    const explained = (error: unknown) => Promise.reject(withVersionsHint(source, error));
     // A restore is also the remedy for damaged data, in which the deletions may be unreadable.
     const deletions = request.lineage ? [] : await requestedDeletions(deps, request).catch(() => []);
     const plan =
@@ -373,7 +383,7 @@ export class Backups {
         parseMoment(request.time),
         planRestore(deps, source, request, stored),
         failure,
-      ));
+      ).catch(explained));
     const restored_to = rfc3339(plan.restoredTo);
     let response: BackupRestored = {
       restored_to,
@@ -381,52 +391,59 @@ export class Backups {
       bytes: plan.bytes,
       dry_run,
     };
-    const ofChoice = plan.choice === undefined ? [] : [plan.choice];
+    const ofFiles = [...(plan.choice === undefined ? [] : [plan.choice]), ...versionWarnings(plan)];
     if (dry_run) {
       const ofKeys = plan.full.lineage === lineageOf(deps.barrier) ? KEYS_UNCHECKED : NEEDS_FORCE;
       const ofToken = ofKeys === NEEDS_FORCE ? [TOKEN_REPLACED] : tokenForecast(caller, plan.restoredTo);
       if (force && ofKeys === KEYS_UNCHECKED)
-        return { ...response, warnings: [FILES_UNCHECKED, KEYS_FORCED, ...ofToken] };
+        return {
+          ...response,
+          warnings: [...versionWarnings(plan), FILES_UNCHECKED, KEYS_FORCED, ...ofToken],
+        };
       const isChosen = force || (keepsKeys && ofKeys === KEYS_UNCHECKED);
       return {
         ...response,
-        warnings: [...ofChoice, FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken],
+        warnings: [...ofFiles, FILES_UNCHECKED, ...(isChosen ? [] : [ofKeys]), ...ofToken],
       };
     }
     const before = deps.barrier.ledger.head().index;
     // Only a rebuild initializes a cluster that awaits its data, and it has checked that the original is lost.
     const isCopy = !request.replace_original && !isAwaitingData(deps.barrier.ledger);
-    const file = async (staged: Ledger) => {
-      const read = await fillLedger(deps, { ...source, plan, force }, staged, (done_bytes) => {
-        this.#restoring = { done_bytes, total_bytes: plan.bytes };
-      }).finally(() => {
-        this.#restoring = null;
-      });
+    const files = await planFiles(deps, { ...source, plan, force }, (done_bytes) => {
+      this.#restoring = done_bytes === undefined ? null : { done_bytes, total_bytes: plan.bytes };
+    }).catch(explained);
+    const fill: typeof files.fill = async (staged, mac) => {
+      const read = await files.fill(staged, mac);
       response = { ...response, index: read.taken.head.index, root: read.taken.head.root };
       // Back up the latest writes, so that a second restore can undo this one, even if the files have a gap now.
-      await this.#catchUp(archiver, true);
+      if (this.#isActive) await this.#catchUp(archiver, true);
       return read;
     };
-    const restored = await deps.replication.restore({
-      file,
+    const choices = {
       force,
       keepsKeys,
       revivesCredentials,
       givenKeys,
       replacesOriginal: !isCopy,
       order: order && { ...order, point: requestedPoint(request, deletions.length > 0) },
-      seal,
-    });
+    };
+    const restored = await restoreFiles(deps, { ...files, fill }, choices, host).catch(explained);
+    for (const warning of versionWarnings(plan)) deps.env.log.named('backup').write('warn', warning);
+    const ofCopy = isCopy ? [COPY_TEXT.cluster] : [];
+    if (restored === undefined) {
+      const warnings = [...ofFiles, TOKEN_REPLACED, ...ofCopy];
+      return { ...response, sealed: true, replaced: true, awaits_keys: true, notices: ofFiles, warnings };
+    }
     const replaced = restored.shares === 'of-another-cluster';
     const sealed = deps.barrier.sealed();
-    const notices = replaced ? [...ofChoice, ...restored.risks] : [];
+    const notices = replaced ? [...ofFiles, ...restored.risks] : [];
     if (sealed || replaced)
       return {
         ...response,
         sealed,
         ...(replaced && { replaced }),
         ...(notices.length > 0 && { notices }),
-        warnings: replaced ? [...notices, TOKEN_REPLACED, ...(isCopy ? [COPY_TEXT.cluster] : [])] : [],
+        warnings: replaced ? [...notices, TOKEN_REPLACED, ...ofCopy] : [],
       };
     deps.replication.history.record('restored', 'warn', `This cluster was restored to ${restored_to}.`);
     const warnings = (await deps.replication.strandedSets())
@@ -436,7 +453,7 @@ export class Backups {
     return {
       ...response,
       sealed,
-      warnings: [...warnings, ...restored.warnings, ...restored.risks, ...ofToken],
+      warnings: [...versionWarnings(plan), ...warnings, ...restored.warnings, ...restored.risks, ...ofToken],
     };
   }
 
@@ -499,14 +516,16 @@ export class Backups {
         source,
         { file, time, lineage: undefined, force: false, dry_run: true },
         stored,
-      ));
+      ).catch((error: unknown) => Promise.reject(withVersionsHint(source, error))));
     if (deletions.length > 0 && plan.deletion === undefined) throw badRequest(NOT_BACKED_UP);
     // Only the files of this lineage are authenticated.
     if (plan.full.lineage !== lineageOf(deps.barrier)) throw badRequest(OF_OTHER_CLUSTER);
+    const warnings = versionWarnings(plan);
     const shown = {
       ...(name && { auto_config_name: name }),
       url: urlOf(settings) + (file ?? ''),
       ...(plan.deletion && { before_deletion: plan.deletion.id }),
+      ...(warnings.length > 0 && { warnings }),
     };
     return this.loaded.start({ ...backupSource(deps, source, plan), shown, isExclusive });
   }
@@ -595,10 +614,18 @@ export class Backups {
   }
 
   async #open(settings: Settings): Promise<Source> {
-    const source = await openSource(this.#deps, settings);
     const schedule = this.#scheduleOf(settings);
-    const files = source.files.map((file) => schedule?.archiver.withDamageFlag(file) ?? file);
-    return { ...source, files, onRead: schedule?.onRead };
+    // What the schedule knows of a file says nothing about its earlier versions, and the reverse.
+    const annotated = (file: BackupFile) => {
+      const known = file.versions ? file : (schedule?.archiver.withFlags(file) ?? file);
+      return this.#corrupt.includes(file.name) ? { ...known, isCorrupt: true } : known;
+    };
+    const onRead: ReadListener = (file, reason) => {
+      if (schedule && !file.versions) return schedule.onRead(file, reason);
+      const others = this.#corrupt.filter((name) => name !== file.name);
+      this.#corrupt = reason === undefined ? others : [...others, file.name].slice(-CORRUPT_FILES_MAX);
+    };
+    return { ...(await openSource(this.#deps, settings, { annotated })), onRead };
   }
 
   #settingsOf(request: SourceRequest, caller: Caller | undefined): Settings {
@@ -644,7 +671,7 @@ async function testDestination(destination: Destination, name: string): Promise<
   await destination.put(name, { length: content.length, bytes: [content] });
   try {
     let bytes = 0;
-    for (const file of await destination.list(name)) {
+    for (const file of await listAll(destination, name)) {
       for await (const piece of destination.get(file)) bytes += piece.length;
     }
     if (bytes !== content.length) throw new Error('a test file was written but could not be read back');

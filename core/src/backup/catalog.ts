@@ -24,6 +24,8 @@ export type RestorePlan = {
    * that of another cluster, so its WAL entries must pass through this point.
    */
   readonly bypasses?: { readonly point: Point; readonly gap: Gap };
+  /** Set if the plan ends at this point, which is within its last file. */
+  readonly until?: Point;
   /** A warning, if the history was chosen among several without the operator. */
   readonly choice?: string;
 };
@@ -32,6 +34,16 @@ export type RestorePlan = {
 export type Span = { readonly from: number; readonly to: number };
 
 const WINDOWS_REPORTED_MAX = 5;
+const STORED_WITHIN_MS = 60_000;
+
+/**
+ * When the WAL entries up to the plan's time were stored. An entry that is dated far later has the time of a wrong clock. A merged
+ * file may end a day after that.
+ */
+export function storedAt({ full, incrementals, moment }: RestorePlan): number {
+  const { time, level } = incrementals.at(-1) ?? full;
+  return level ? Math.min(time, moment + STORED_WITHIN_MS) : time;
+}
 
 export function formatSpan({ from, to }: Span): BackupWindow {
   return { from: rfc3339(from), to: rfc3339(to) };
@@ -158,6 +170,12 @@ export class Catalog {
     return this.planTo(file);
   }
 
+  /** Plans a restore that reads all of the incremental backup `file`, even if a full backup is at its end. */
+  planThrough(file: BackupFile): RestorePlan {
+    const start = this.planTo({ to: file.from ?? file.to, time: file.time });
+    return { ...start, incrementals: [...start.incrementals, file], bytes: start.bytes + file.bytes };
+  }
+
   /** Plans the shortest restore to the end of `last` whose full backup is no later than `moment`. */
   planTo(last: Tip, moment: number = Number.POSITIVE_INFINITY): RestorePlan {
     const incrementals: BackupFile[] = [];
@@ -175,9 +193,10 @@ export class Catalog {
           bytes,
         };
       }
-      const step = here.findLast(
+      const steps = here.filter(
         ({ from, to }) => from !== undefined && indexOf(from) < indexOf(to) && this.#reaches(from, moment),
       );
+      const step = steps.findLast(({ isCorrupt }) => !isCorrupt) ?? steps.at(-1);
       if (step?.from === undefined) throw badRequest('the backup lacks a file that this one depends on');
       incrementals.push(step);
       point = step.from;

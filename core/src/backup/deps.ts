@@ -18,7 +18,14 @@ import type { Ledger } from '../storage/ledger/ledger.ts';
 import type { Isolation } from './isolation.ts';
 import type { Settings } from './settings.ts';
 
-export type StoredFile = { readonly name: string; readonly bytes: number };
+export type StoredFile = {
+  readonly name: string;
+  readonly bytes: number;
+  /** Only for a file that was overwritten or deleted in a bucket which keeps versions. Oldest first; `bytes` is that of the first. */
+  readonly versions?: readonly { readonly id: string; readonly bytes: number }[];
+  /** Whether such a file was deleted. */
+  readonly isHidden?: true;
+};
 
 export type Content = { readonly length: number; readonly bytes: AsyncIterable<Bytes> | Iterable<Bytes> };
 
@@ -27,9 +34,18 @@ export class DeleteDenied extends Fault {}
 
 /** A directory or bucket that holds backup files. Its errors are safe to show. */
 export interface Destination {
-  list(prefix: string): Promise<readonly StoredFile[]>;
+  /** How many requests may run at once. */
+  readonly parallel: number;
+  /** Why the earlier versions of files could not be listed, once that was tried. */
+  readonly versionsError?: string | undefined;
+  /** Lists the first files after the name `after`, in the order of their names. A truncated page has at least one. */
+  list(
+    prefix: string,
+    after: string,
+  ): Promise<{ readonly files: readonly StoredFile[]; readonly isTruncated: boolean }>;
   /** Writes a file atomically: it is complete and durable, or absent. */
   put(name: string, content: Content): Promise<void>;
+  /** Reads a file, or the oldest intact one of its `versions`. Fails when the destination stops sending. */
   get(file: StoredFile): AsyncIterable<Bytes>;
   /** Deletes a file. Throws DeleteDenied if that is not permitted. */
   delete(name: string): Promise<void>;
@@ -46,7 +62,7 @@ export type CopyRequest = {
 
 export type CopyResponse = Pick<CopyRequest, 'headers' | 'body'> & { readonly status: number };
 
-/** A temporary file. It has no name, so a crash leaves nothing behind. */
+/** A temporary file. It has no name and its key is in memory only, so a crash leaves nothing behind. */
 export interface ScratchFile {
   append(parts: readonly Bytes[]): Promise<void>;
   /** Reads exactly `length` bytes, synchronously. */
@@ -56,7 +72,8 @@ export interface ScratchFile {
 
 export interface BackupEdge {
   readonly suggestedDirectory: string;
-  destination(settings: Settings, signal: Signal): Promise<Destination>;
+  /** With `withVersions`, a bucket also lists the files that were overwritten or deleted. */
+  destination(settings: Settings, signal: Signal, withVersions?: boolean): Promise<Destination>;
   /** Writes `archive` to a temporary file in the snapshot format, and returns its content. */
   pack(archive: Archive): Promise<Content & { discard(): Promise<void> }>;
   /** Opens the bytes of a backup file for reading. */

@@ -1,10 +1,8 @@
 /** The name of a backup file says all that a restore needs to choose it (docs/formats/backup.md). */
 
 import { toHex, utf8 } from '../base/bytes.ts';
-import { mapPaced, type Pace } from '../base/pace.ts';
-import { isFarFuture } from '../base/steady-clock.ts';
 import type { BarrierControl } from '../storage/barrier/barrier.ts';
-import type { Destination, StoredFile } from './deps.ts';
+import type { StoredFile } from './deps.ts';
 import { momentOfStamp, stampOf } from './moment.ts';
 
 /** A position in a history: the index of a WAL entry, a dot, and the first digits of its hash. */
@@ -19,6 +17,9 @@ export type Branch = {
   readonly start: number;
 };
 
+/** How often an incremental backup was merged (`merge-plan.ts`). */
+export type Level = 0 | 1 | 2;
+
 export type FileNameInfo = {
   readonly lineage: string;
   readonly branch: Branch;
@@ -27,22 +28,28 @@ export type FileNameInfo = {
   /** Where an incremental backup begins; undefined for a full backup. */
   readonly from: Point | undefined;
   readonly to: Point;
+  /** Undefined for a full backup, and for an incremental backup of an earlier release, which is never merged. */
+  readonly level?: Level | undefined;
 };
 
 /**
- * A backup file at a destination. `isDamaged` means that its size alone shows that it is not what was written. `partedAt` is set
+ * A backup file at a destination. `isDamaged` means that its size alone shows that it is not what was written, and `isCorrupt`
+ * that it failed its checks when it was read. `partedAt` is set
  * on the file of a predecessor, which says nothing about the later times of the history that it is listed in.
  */
 export type BackupFile = StoredFile &
-  FileNameInfo & { readonly isDamaged?: boolean; readonly partedAt?: number };
+  FileNameInfo & { readonly isDamaged?: boolean; readonly isCorrupt?: boolean; readonly partedAt?: number };
 
 /** The end of a backed-up history: `to` was the cluster's newest WAL entry at `time`. */
 export type Tip = Pick<FileNameInfo, 'to' | 'time'>;
 
-const POINT = String.raw`(\d{1,15}\.[0-9a-f]{12})`;
-const ID = '([0-9a-f]{8})';
-const BRANCH = String.raw`\.${ID}\.${ID}\.([0-9a-z]{1,10})`;
-const NAME_AFTER_PREFIX = String.raw`^-(\d{8}T\d{9}Z)-${ID}(?:${BRANCH})?-(?:${POINT}\.snap|${POINT}-${POINT}\.inc)$`;
+const POINT = String.raw`\d{1,15}\.[0-9a-f]{12}`;
+const ID = '[0-9a-f]{8}';
+const WRITER = String.raw`(?<lineage>${ID})(?:\.(?<history>${ID})\.(?<id>${ID})\.(?<start>[0-9a-z]{1,10}))?`;
+const STAMP = String.raw`(?<stamp>\d{8}T\d{9}Z)`;
+const RANGE = `(?<from>${POINT})-(?<to>${POINT})`;
+const DATED = String.raw`-${STAMP}-${WRITER}-(?:(?<to>${POINT})\.snap|${RANGE}(?:\.m(?<level>[12]))?\.inc)`;
+const LOOSE = String.raw`\.wal-${WRITER}-\d{15}-${STAMP}-${RANGE}\.inc`;
 
 export function pointOf({ index, hash }: { readonly index: number; readonly hash: string }): Point {
   return `${index}.${hash.slice(0, 12)}`;
@@ -65,56 +72,57 @@ export function firstBranch(lineage: string): Branch {
   return { history: lineage, id: lineage, start: 0 };
 }
 
-export function fileName(prefix: string, { time, lineage, branch, from, to }: FileNameInfo): string {
-  const writer =
-    branch.id === lineage
-      ? lineage
-      : [lineage, branch.history, branch.id, branch.start.toString(36)].join('.');
-  return `${prefix}-${stampOf(time)}-${writer}-${from === undefined ? `${to}.snap` : `${from}-${to}.inc`}`;
+export function fileName(prefix: string, info: FileNameInfo): string {
+  const { time, from, to, level } = info;
+  if (level === 0) return `${looseKey(prefix, info, indexOf(to))}-${stampOf(time)}-${from}-${to}.inc`;
+  const extent = from === undefined ? `${to}.snap` : `${from}-${to}${level ? `.m${level}` : ''}.inc`;
+  return `${prefix}-${stampOf(time)}-${writerOf(info)}-${extent}`;
 }
 
-/** Lists the backup files at a destination, oldest first. Files with other names are ignored. */
-export async function listFiles(
-  destination: Destination,
+/** The names of the incremental backups of level 0 begin with this. */
+export function loosePrefix(prefix: string): string {
+  return `${prefix}.wal-`;
+}
+
+/** Those of one branch that end at the WAL entry `index` begin with this, so they sort by that index. */
+export function looseKey(
   prefix: string,
-  pace: Pace,
-  now: number,
-): Promise<BackupFile[]> {
-  const form = new RegExp(NAME_AFTER_PREFIX);
-  const files = await mapPaced(await destination.list(`${prefix}-`), pace, (stored) => {
-    const [, stamp = '', lineage = '', history = lineage, id = lineage, start = '0', at = '', from, to = at] =
-      form.exec(stored.name.slice(prefix.length)) ?? [];
-    const branch = { history, id, start: Number.parseInt(start, 36) };
+  writer: Pick<FileNameInfo, 'lineage' | 'branch'>,
+  index: number,
+): string {
+  return `${loosePrefix(prefix)}${writerOf(writer)}-${String(index).padStart(15, '0')}`;
+}
+
+/** Returns a function that reads the name of a stored file. It returns undefined for any other name. */
+export function fileNameParser(prefix: string): (stored: StoredFile) => BackupFile | undefined {
+  const form = new RegExp(`^(?:${DATED}|${LOOSE})$`);
+  return (stored) => {
+    const rest = stored.name.startsWith(prefix) ? stored.name.slice(prefix.length) : '';
+    const {
+      stamp = '',
+      lineage = '',
+      history = lineage,
+      id = lineage,
+      ...more
+    } = form.exec(rest)?.groups ?? {};
+    const { start = '0', from, to = '', level } = more;
+    const time = momentOfStamp(stamp);
+    if (Number.isNaN(time)) return undefined;
     return {
       ...stored,
-      time: momentOfStamp(stamp),
+      time,
       lineage,
-      branch,
+      branch: { history, id, start: Number.parseInt(start, 36) },
       from,
       to,
+      level: rest.startsWith('.') ? 0 : level === undefined ? undefined : level === '1' ? 1 : 2,
       isDamaged: stored.bytes === 0,
     };
-  });
-  return redated(
-    files.filter(({ time }) => !Number.isNaN(time)),
-    now,
-  ).sort((a, b) => a.time - b.time);
+  };
 }
 
-/**
- * Corrects the times of files that were named while a clock was ahead, which would count as the newest in restores and in
- * retention. Such a file gets a time just before the file that follows it in the WAL, if that one has a credible time.
- */
-function redated(files: BackupFile[], now: number): BackupFile[] {
-  if (!files.some(({ time }) => isFarFuture(time, now))) return files;
-  const rankOf = ({ to, time }: BackupFile) => 2 * indexOf(to) + Number(!isFarFuture(time, now));
-  const following = new Map<string, number>();
-  return files
-    .sort((a, b) => rankOf(b) - rankOf(a) || b.time - a.time)
-    .map((file) => {
-      const next = following.get(file.lineage);
-      const time = isFarFuture(file.time, now) && next !== undefined ? next - 1 : file.time;
-      if (!isFarFuture(time, now)) following.set(file.lineage, time);
-      return { ...file, time };
-    });
+function writerOf({ lineage, branch }: Pick<FileNameInfo, 'lineage' | 'branch'>): string {
+  return branch.id === lineage
+    ? lineage
+    : [lineage, branch.history, branch.id, branch.start.toString(36)].join('.');
 }

@@ -4,13 +4,13 @@
  * (the clusters that descend from the same initialization) is also authenticated. If the plan `bypasses` a gap in the files, its
  * WAL entries must pass through the given position.
  */
-import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { hasValidChecksumMac } from '../replication/dr/snapshot.ts';
 import { REPORTS_PREFIX } from '../replication/operations/reports/store.ts';
 import { rotationAt } from '../replication/rotation-times.ts';
-import type { ArchiveRead, StateSink } from '../storage/archive/archive.ts';
+import type { ArchiveFile, ArchiveRead, StateSink } from '../storage/archive/archive.ts';
+import { decrypted, type LineageMac } from '../storage/archive/encryption.ts';
 import { newestFirst, readMessages, readState, type StateRead } from '../storage/archive/read.ts';
 import { IncrementalReplay } from '../storage/archive/replay.ts';
 import { entriesIn } from '../storage/archive/write.ts';
@@ -18,20 +18,26 @@ import { ROOT_KEYS_KEY } from '../storage/barrier/barrier.ts';
 import { rootKeyInfoIn } from '../storage/barrier/root-keys.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import type { Ledger } from '../storage/ledger/ledger.ts';
-import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
+import { storedAt } from './catalog.ts';
+import type { BackupDeps, Destination } from './deps.ts';
+import { Fetcher } from './fetch.ts';
 import { type BackupFile, lineageOf, pointOf } from './file-name.ts';
 import { gapRefusal, partialRestoreHint } from './gap.ts';
-import { type LoadPlan, NOT_BACKED_UP } from './loaded/before-deletion.ts';
+import { endOf, type LoadPlan, mustHaveEnded } from './loaded/before-deletion.ts';
 
 /** Is called for each file that was read, with the reason if it was rejected. */
 export type ReadListener = (file: BackupFile, reason?: string) => void;
 
-type PlanSource = {
+export type PlanSource = {
   readonly onRead?: ReadListener | undefined;
   readonly destination: Destination;
   readonly plan: LoadPlan;
   /** Accepts files under a root key that was already retired at their date, as a wrong clock or a former primary leaves them. */
   readonly force?: boolean;
+  /** The MAC of the files' lineage, if that is not this cluster's. */
+  readonly mac?: LineageMac | undefined;
+  /** Copies of the files, which are read in their place. */
+  readonly kept?: ReadonlyMap<BackupFile, ArchiveFile>;
 };
 
 type PlanSink = {
@@ -50,18 +56,12 @@ export async function fillLedger(
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead>> {
   const { plan } = source;
-  const replay = new IncrementalReplay(
-    ledger,
-    plan.moment,
-    (plan.incrementals.at(-1) ?? plan.full).time,
-    plan.deletion?.isEntry,
-  );
+  const replay = new IncrementalReplay(ledger, plan.moment, storedAt(plan), endOf(plan));
   const full: PlanSink['full'] = (state) =>
     readState(ledger, (message) => deps.env.crypto.sha256(message), state);
   const { keys, ...last } = await readPlan(deps, source, { full, incrementals: replay }, progress);
   await replay.settle();
-  if (plan.deletion !== undefined && ledger.head().index === last.taken.head.index)
-    throw badRequest(NOT_BACKED_UP);
+  mustHaveEnded(plan, ledger.head(), last.taken.head);
   return { ...last, taken: { ...(await keys.of(ledger)), head: ledger.head(), entries: entriesIn(ledger) } };
 }
 
@@ -72,47 +72,30 @@ export async function readPlan(
   { full, incrementals: replay }: PlanSink,
   progress: (bytes: number) => void,
 ): Promise<ArchiveRead<StateRead> & { readonly keys: FileKeys }> {
-  const { destination, plan } = source;
+  const { destination, plan, kept, mac } = source;
   const sha256 = (message: Bytes) => deps.env.crypto.sha256(message);
-  let bytes = 0;
+  using fetcher = new Fetcher(deps, destination, kept ? [] : [plan.full, ...plan.incrementals], progress);
   // A file is no older than those that it continues, whatever its name says.
   let time = 0;
   let lastGood: BackupFile | undefined;
   const keys = new FileKeys();
 
-  async function* fetched(file: BackupFile): AsyncGenerator<Bytes> {
-    try {
-      for await (const piece of destination.get(file)) {
-        bytes += piece.length;
-        progress(bytes);
-        yield piece;
-      }
-    } catch (error) {
-      throw new Refusal(503, messageOf(error));
-    }
-  }
-
   async function read(file: BackupFile, take: (state: AsyncIterable<Bytes>) => Promise<StateRead>) {
     time = Math.max(time, file.time);
-    const rotation = source.force ? undefined : await rotationAt(deps.barrier, time);
+    const stored = kept?.get(file) ?? fetcher.open(file);
     try {
-      const result = verifiedFile(
+      const result = await readVerified(
         deps,
-        file,
-        rotation,
-        await requireBackupIo(deps).unpack(fetched(file)).read(take),
+        { file, stored, mac, time: source.force ? undefined : time },
+        take,
       );
       lastGood = file;
       source.onRead?.(file);
       keys.add(result.taken);
       return result;
     } catch (error) {
-      if (!(error instanceof Refusal)) throw error;
-      if (error.status === 400) source.onRead?.(file, error.message);
-      throw new Refusal(
-        error.status,
-        `${file.name}: ${error.message}${partialRestoreHint(error.status === 400 ? lastGood : undefined)}`,
-      );
+      if (error instanceof Refusal && error.status === 400) source.onRead?.(file, error.message);
+      throw withFileName(error, file, lastGood);
     }
   }
 
@@ -133,12 +116,32 @@ export async function readPlan(
   return { ...last, keys };
 }
 
-function verifiedFile(
-  { barrier }: BackupDeps,
-  file: BackupFile,
-  rotation: string | undefined,
-  read: ArchiveRead<StateRead>,
-): ArchiveRead<StateRead> {
+/** Adds to a refusal the file that has caused it, and how to restore up to the `lastGood` one. */
+export function withFileName(error: unknown, file: BackupFile, lastGood: BackupFile | undefined): unknown {
+  if (!(error instanceof Refusal)) return error;
+  const hint = partialRestoreHint(error.status === 400 ? lastGood : undefined);
+  const again =
+    error.status === 400 && file.level
+      ? '. If the files that it was merged from still exist, another attempt reads those'
+      : '';
+  return new Refusal(error.status, `${file.name}: ${error.message}${again}${hint}`);
+}
+
+type OneFile = Pick<PlanSource, 'mac'> & {
+  readonly file: BackupFile;
+  readonly stored: ArchiveFile;
+  /** The file must have been written with the root key of this time. */
+  readonly time: number | undefined;
+};
+
+/** Decrypts one file for `take`, and authenticates it if it is of this cluster's lineage. Throws like `fillLedger`. */
+export async function readVerified(
+  { env, barrier }: BackupDeps,
+  { file, stored, time, mac = (message) => barrier.lineageMac(message) }: OneFile,
+  take: (state: AsyncIterable<Bytes>) => Promise<StateRead>,
+): Promise<ArchiveRead<StateRead>> {
+  const rotation = time === undefined ? undefined : await rotationAt(barrier, time);
+  const read = await decrypted(env.crypto, mac, stored).read(take);
   if (pointOf(read.taken.head) !== file.to)
     throw badRequest('the contents of the file do not match its name');
   if (file.lineage !== lineageOf(barrier)) return read;
@@ -147,6 +150,12 @@ function verifiedFile(
   if (!hasValidChecksumMac(barrier, read, rotation))
     throw badRequest('the file is dated after a root key rotation, but was written without the new key');
   return read;
+}
+
+/** The `own/` entries of a file. Only some files have the signed reports, which the next ones inherit. */
+export function withReports(own: readonly Entry[], before: readonly Entry[]): readonly Entry[] {
+  const isReport = ({ key }: Entry) => key.startsWith(REPORTS_PREFIX);
+  return own.some(isReport) ? own : [...own, ...before.filter(isReport)];
 }
 
 type Keys = Pick<StateRead, 'own' | 'wrappedRootKeys'>;
@@ -164,11 +173,10 @@ class FileKeys {
   readonly #byRootKey = new Map<string | undefined, Keys>();
   #last: Keys = { own: [], wrappedRootKeys: [] };
 
-  /** Adds a file. Call it in the order of the restore. Only some files have the signed reports, which the next ones inherit. */
+  /** Adds a file. Call it in the order of the restore. */
   add({ own, wrappedRootKeys, rootKeyId }: StateRead): void {
-    const isReport = ({ key }: Entry) => key.startsWith(REPORTS_PREFIX);
     this.#last = {
-      own: own.some(isReport) ? own : [...own, ...this.#last.own.filter(isReport)],
+      own: withReports(own, this.#last.own),
       wrappedRootKeys: newestFirst(wrappedRootKeys, this.#last.wrappedRootKeys),
     };
     this.#byRootKey.set(this.#byRootKey.size === 0 ? undefined : rootKeyId, this.#last);

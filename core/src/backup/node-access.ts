@@ -16,7 +16,8 @@ type Access = NodeAccess['access'];
 type Probe = { readonly inputs: string; readonly access: Access; readonly endedMonotonic: number };
 
 const READ_EVERY_MS = 1500;
-const PROBE_EVERY_MS = 60_000;
+/** The requests to a bucket are billed. */
+const PROBE_EVERY_MS = { directory: 60_000, bucket: 300_000 };
 const RETRY_MS = 5000;
 const PROBE_MS_MAX = 10_000;
 /** The report of a node without a heartbeat for longer than this is stale. */
@@ -105,7 +106,8 @@ export class AccessProbes {
       if (window?.destination !== id || window.markers.length === 0) return;
       const inputs = JSON.stringify([settings, window.markers]);
       const last = this.#probes.get(id);
-      const pauseMs = last?.access === 'ok' ? PROBE_EVERY_MS : RETRY_MS;
+      const everyMs = PROBE_EVERY_MS[settings.storage_type === 'local' ? 'directory' : 'bucket'];
+      const pauseMs = last?.access === 'ok' ? everyMs : RETRY_MS;
       if (!isForced && last?.inputs === inputs && env.clock.monotonic() - last.endedMonotonic < pauseMs) {
         probes.set(id, last);
         return;
@@ -144,7 +146,7 @@ export class AccessProbes {
   async #find(settings: Settings, names: readonly string[], signal: Signal): Promise<Access> {
     const destination = await requireBackupIo(this.#deps).destination(settings, signal);
     for (const name of names) {
-      if (!(await destination.list(name)).some((file) => file.name === name && file.bytes > 0))
+      if (!(await destination.list(name, '')).files.some((file) => file.name === name && file.bytes > 0))
         return 'missing';
       // A listing also succeeds for the files of another user, and without s3:GetObject.
       for await (const _ of destination.get({ name, bytes: 1 })) break;

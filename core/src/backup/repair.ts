@@ -7,8 +7,9 @@ import { readMessages } from '../storage/archive/read.ts';
 import type { Entry } from '../storage/engine/engine.ts';
 import { entriesOf } from '../storage/ledger/wal/record.ts';
 import { type BackupDeps, requireBackupIo } from './deps.ts';
-import { listFiles } from './file-name.ts';
+import { Fetcher } from './fetch.ts';
 import { ancestryOf, ownFiles } from './history.ts';
+import { Listing } from './listing.ts';
 import type { Settings } from './settings.ts';
 
 /**
@@ -24,14 +25,23 @@ export async function repairFromBackup(
   const { ledger } = barrier;
   const pace = paceOf(env);
   const destination = await requireBackupIo(deps).destination(settings, signal);
-  const files = await listFiles(destination, settings.file_prefix, pace, env.clock.now());
+  const { files } = await new Listing(env, settings.file_prefix).read(destination);
+  const newestFirst = ownFiles(files, ancestryOf(barrier)).toReversed();
+  using fetcher = new Fetcher(
+    deps,
+    destination,
+    newestFirst.slice(
+      0,
+      newestFirst.findIndex(({ from }) => !from),
+    ),
+  );
   let repaired = 0;
   const take = async (entries: readonly Entry[]) => {
     if (signal.aborted) throw signal.reason;
     repaired += await ledger.repairEntries(entries);
     await pace();
   };
-  for (const file of ownFiles(files, ancestryOf(barrier)).toReversed()) {
+  for (const file of newestFirst) {
     if (ledger.integrity.count === 0 || signal.aborted) break;
     const isFull = file.from === undefined;
     const sink: StateSink = {
@@ -41,8 +51,8 @@ export async function repairFromBackup(
       end: async () => undefined,
     };
     try {
-      await requireBackupIo(deps)
-        .unpack(destination.get(file))
+      await fetcher
+        .openOwn(file)
         .read((state) => readMessages(state, (message) => env.crypto.sha256(message), sink));
       if (isFull) break;
     } catch (error) {

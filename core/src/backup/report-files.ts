@@ -8,6 +8,7 @@ import { Mutex } from '../base/mutex.ts';
 import { openSalted, SALT_BYTES, type SaltedKeys, sealSalted } from '../replication/link/salted-aead.ts';
 import type { BackupDeps, Destination, StoredFile } from './deps.ts';
 import { ancestryOf, currentBranch } from './history.ts';
+import { listAll } from './listing.ts';
 
 /** An input of the key derivation, and so part of the format. */
 const LABEL = 'holdfast report file v1\n';
@@ -58,7 +59,7 @@ export class ReportFiles {
     const { env, replication } = this.#deps;
     const { store } = replication.reports;
     const prefix = this.#prefix();
-    const listed = (await destination.list(prefix)).filter(
+    const listed = (await listAll(destination, prefix)).filter(
       ({ bytes }) => bytes > 0 && bytes <= FILE_BYTES_MAX,
     );
     const files = new Map(listed.map((file) => [file.name.slice(prefix.length), file]));

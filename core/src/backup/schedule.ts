@@ -1,5 +1,5 @@
 /**
- * Schedules the tasks of one backup while this cluster is active. Full backups and restore tests run one at a time, and
+ * Schedules the tasks of one backup while this cluster is active. Full backups, restore tests and merges run one at a time, and
  * incremental backups run concurrently with them. The archiver writes and lists the files at the destination. Its `tip` is the
  * newest backed-up WAL position, and its `shortfall` says why the newest stored state cannot be restored. A loss is a period that
  * has dropped out of the recovery window. `proof` is the result of a restore test.
@@ -23,9 +23,12 @@ import { isInitializing } from '../storage/seal/self-init-marker.ts';
 import { Archiver, type Progress } from './archiver.ts';
 import { Catalog, formatSpan } from './catalog.ts';
 import type { BackupDeps } from './deps.ts';
+import { indexOf } from './file-name.ts';
 import type { ReadListener } from './fill.ts';
 import { formatGap } from './gap.ts';
 import { UNLOADED } from './loaded/rows.ts';
+import { isWithin } from './merge-plan.ts';
+import { Merger } from './merger.ts';
 import { formatMoment } from './moment.ts';
 import { ReportFiles } from './report-files.ts';
 import {
@@ -50,9 +53,7 @@ const TASKS_MAX = 8;
 const REFRESH_EVERY_MS = 60_000;
 /** Listings take at most this share of the time. */
 const REFRESH_SHARE = 1 / 10;
-/** S3 bills each page of a listing, so the pause is also at least this long for each file. */
-const REFRESH_PAUSE_MS_PER_FILE = 30;
-/** If a listing takes longer, the destination counts as unknown until it responds. */
+/** If it sends no page of a listing for this long, the destination counts as unknown until it responds. */
 const REFRESH_MS_MAX = 10_000;
 /** Clients poll the status during a long task. They get the cached listing until a new one is due, but for this long at most. */
 const POLLED_REFRESH_MS_MAX = 5000;
@@ -82,6 +83,7 @@ export class Schedule {
   readonly #scope = createScope();
   readonly #jobs: Jobs;
   readonly #reportFiles: ReportFiles;
+  readonly #merger: Merger;
   readonly #longWork = new Mutex();
   readonly #running = new Set<Running>();
   readonly #last: Partial<Record<BackupTask, Attempt>> = {};
@@ -93,6 +95,7 @@ export class Schedule {
   /** When the next scheduled refresh is due. Undefined while it runs. */
   #nextRefresh: { readonly from: number; readonly pauseMs: number } | undefined;
   #refreshMs = 0;
+  #isMergeDue = false;
   /** Whether the current shortfall of the destination is already recorded in the history. */
   #isShortfallNoted = false;
   /**
@@ -105,9 +108,13 @@ export class Schedule {
   constructor(deps: BackupDeps, backup: StoredBackup) {
     const { name, settings, restoreTests, isFullRequested } = backup;
     this.settings = settings;
-    this.archiver = new Archiver(deps, settings, this.#scope.signal, (time) => this.#isLost(time));
+    this.archiver = new Archiver(deps, settings, this.#scope.signal, {
+      isLost: (time) => this.#isLost(time),
+      isCorrupt: (file) => this.window.isCorrupt(file),
+    });
     this.window = new WindowMonitor(deps, backup, this.archiver, this.#scope.signal);
     this.#reportFiles = new ReportFiles(deps, settings.file_prefix, () => this.archiver.destination());
+    this.#merger = new Merger(deps, settings, this.archiver, this.#onMergeRead, this.#scope.signal);
     this.#deps = deps;
     this.#name = name;
     this.#begun = deps.env.clock.now();
@@ -184,9 +191,19 @@ export class Schedule {
     if (this.window.noteRead(file, reason === undefined)) void this.#reviewWindow();
   };
 
+  /** Damage after the last full backup cuts off the newest writes, so a new one is taken, unless the file can be merged again. */
+  readonly #onMergeRead: ReadListener = (file, reason) => {
+    this.onRead(file, reason);
+    if (reason === undefined) return;
+    this.#log.write('error', 'a backup file is damaged', { name: this.#name, file: file.name, reason });
+    const { lastFull, redundant } = this.archiver;
+    const isLast = lastFull !== undefined && indexOf(file.to) > indexOf(lastFull.to);
+    if (isLast && !redundant.some((one) => isWithin(one, file))) this.#damaged ??= lastFull.name;
+  };
+
   /** Lists the destination, so that `row` shows what it holds now. A failure shows there too. */
-  async refresh(): Promise<void> {
-    const isPolled = [...this.#running].some(({ task }) => task !== 'increment');
+  async refresh(isRestoring = false): Promise<void> {
+    const isPolled = isRestoring || [...this.#running].some(({ task }) => task !== 'increment');
     const ageMs = Math.abs(this.#deps.env.clock.now() - (this.archiver.refreshedAt ?? 0));
     if (isPolled && ageMs < intervalAfter(this.#refreshMs, REFRESH_SHARE, 0, POLLED_REFRESH_MS_MAX)) return;
     await this.#refreshCatalog();
@@ -292,6 +309,18 @@ export class Schedule {
         run: () => this.#reportFiles.sync(),
       });
     }
+    if (this.#isMergeDue) {
+      this.#jobs.ifDue({
+        name: 'merge incremental backups',
+        failure: ['warn', 'could not merge incremental backups; retrying'],
+        retryMs: [RETRY_MS_MIN, RETRY_MS_MAX],
+        pauseMs: 0,
+        run: async () => {
+          await this.#longWork.run(() => this.#merger.step());
+          this.#isMergeDue = this.#merger.isDue();
+        },
+      });
+    }
     const secondaries = this.#streamingSecondaries();
     this.#hasNewSecondary ||= secondaries.some((id) => !this.#secondaries.includes(id));
     this.#secondaries = secondaries;
@@ -316,20 +345,20 @@ export class Schedule {
     await this.window.readKeys().catch(() => undefined);
     const begun = clock.monotonic();
     const waiting = createScope(this.#scope.signal);
-    const late = timers.sleep(REFRESH_MS_MAX, waiting.signal).then(() => {
+    const late = async () => {
+      for (let seen = -1; seen !== archiver.responses; await timers.sleep(REFRESH_MS_MAX, waiting.signal))
+        seen = archiver.responses;
       archiver.refreshError ||= `no response within ${REFRESH_MS_MAX / 1000} s`;
-    });
+    };
     // The archiver keeps the reason of a failure.
-    await Promise.race([archiver.refreshCatalog(), late]).catch(() => undefined);
+    await Promise.race([archiver.refreshCatalog(), late()]).catch(() => undefined);
     await waiting.end();
     this.#refreshMs = clock.monotonic() - begun;
-    const pauseMs =
-      archiver.refreshError === ''
-        ? Math.max(
-            intervalAfter(this.#refreshMs, REFRESH_SHARE, this.#refreshEveryMs()),
-            REFRESH_PAUSE_MS_PER_FILE * archiver.catalog.files.length,
-          )
-        : RETRY_MS_MIN;
+    const isKnown = archiver.refreshError === '';
+    const pauseMs = isKnown
+      ? intervalAfter(this.#refreshMs, REFRESH_SHARE, this.#refreshEveryMs())
+      : RETRY_MS_MIN;
+    this.#isMergeDue = isKnown && this.#merger.isDue();
     this.#nextRefresh = { from: clock.now(), pauseMs };
     this.#noteShortfall();
     void this.#reviewWindow();

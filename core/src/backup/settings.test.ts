@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DEFAULTS, mergeSettings, settingsResponse, urlOf } from './settings.ts';
+import { DEFAULTS, mergeSettings, NO_KEYS, settingsResponse, settingsToStore, urlOf } from './settings.ts';
 
 const BUCKET = {
   aws_s3_bucket: 'backups',
@@ -30,4 +30,15 @@ test('no setting can address anything outside the bucket', () => {
       new RegExp(Object.keys(wrong).join()),
     );
   }
+});
+
+test('temporary credentials are refused, and those that an earlier release has stored are dropped', () => {
+  const keys = { aws_access_key_id: 'AKIAHOST', aws_secret_access_key: 's' };
+  const stored = settingsToStore(DEFAULTS, { aws_s3_bucket: 'backups', ...keys, aws_session_token: '' });
+  for (const temporary of [{ aws_session_token: 't' }, { aws_access_key_id: 'ASIASHELL' }]) {
+    assert.throws(() => settingsToStore(stored, { ...keys, ...temporary }), /temporary/);
+    assert.partialDeepStrictEqual(settingsToStore({ ...stored, ...temporary }, { retain: 30 }), NO_KEYS);
+  }
+  assert.partialDeepStrictEqual(settingsToStore(stored, { retain: 30 }), keys);
+  assert.partialDeepStrictEqual(settingsToStore(stored, { aws_access_key_id: '' }), NO_KEYS);
 });

@@ -129,6 +129,26 @@ export function mergeSettings(before: Settings, given: GivenSettings): Settings 
   return settings;
 }
 
+/** The settings without stored keys, with which the server uses its own credentials. */
+export const NO_KEYS = { aws_access_key_id: '', aws_secret_access_key: '', aws_session_token: '' } as const;
+
+/**
+ * Like `mergeSettings`, for settings that are stored. Temporary credentials are refused, because the backups would fail once they
+ * expire. Those that an earlier release has stored are dropped, and so is the secret key if `given` clears its ID.
+ */
+export function settingsToStore(before: Settings, given: GivenSettings): Settings {
+  // AWS begins the ID of every temporary key with ASIA.
+  const isTemporary = (keys: Pick<GivenSettings, keyof typeof NO_KEYS>) =>
+    keys.aws_session_token || keys.aws_access_key_id?.startsWith('ASIA');
+  if (isTemporary(given)) {
+    throw badRequest(
+      "these AWS credentials are temporary, so the backups would fail once they expire: give long-term keys, or none to use the hosts' own credentials. The CLI sends those in AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN, so unset them",
+    );
+  }
+  const dropsKeys = isTemporary(before) || given.aws_access_key_id === '';
+  return mergeSettings({ ...before, ...(dropsKeys && NO_KEYS) }, given);
+}
+
 /** The settings for a response: those of its storage type, without secrets, and with durations in seconds. */
 export function settingsResponse(settings: Settings): Json {
   const { aws_secret_access_key: _key, aws_session_token: _token, ...open } = settings;
@@ -155,7 +175,7 @@ export function warningsOf({
   ];
 }
 
-/** Warnings for a write that changes the endpoint, and keeps the secret access key or the session token. */
+/** Warnings for a write that changes the endpoint, and keeps the secret access key. */
 export function endpointWarnings(before: Settings, given: GivenSettings, after: Settings): readonly string[] {
   const destinationsOf = ({
     storage_type,
@@ -166,9 +186,8 @@ export function endpointWarnings(before: Settings, given: GivenSettings, after: 
     httpDestinations(storage_type === 'aws-s3' ? [aws_s3_endpoint] : [], aws_s3_ca_certificate).map((one) =>
       aws_s3_disable_tls ? { ...one, tls: 'optional' as const } : one,
     );
-  const secrets = (['aws_secret_access_key', 'aws_session_token'] as const).map(
-    (name) => given[name] === undefined && after[name] !== '' && { name: `the stored ${name}` },
-  );
+  const isKept = given.aws_secret_access_key === undefined && after.aws_secret_access_key !== '';
+  const secrets = [isKept && { name: 'the stored aws_secret_access_key' }];
   return newAddressWarnings({ secrets, before: destinationsOf(before), after: destinationsOf(after) });
 }
 

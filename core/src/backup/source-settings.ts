@@ -4,11 +4,10 @@
  */
 import { badRequest, Refusal } from '../base/refusal.ts';
 import type { Caller } from '../model/logical/context.ts';
-import { DEFAULTS, mergeSettings, type Settings, usesPathStyle } from './settings.ts';
+import { DEFAULTS, mergeSettings, NO_KEYS, type Settings, usesPathStyle } from './settings.ts';
 import type { SourceRequest } from './source.ts';
 
 const CONFIG = 'sys/replication/dr/backup/config';
-const NO_KEYS = { aws_access_key_id: '', aws_secret_access_key: '', aws_session_token: '' };
 const AWS_REGION = /^[a-z]{2,4}(?:-[a-z]+)+-\d+$/;
 
 const STORED_KEYS =

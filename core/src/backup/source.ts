@@ -14,10 +14,12 @@ import { createScope } from '../base/scope.ts';
 import { rfc3339 } from '../base/time.ts';
 import { Catalog, type RestorePlan } from './catalog.ts';
 import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
-import { type BackupFile, indexOf, listFiles, type Tip } from './file-name.ts';
+import { type BackupFile, fileNameParser, indexOf, type Tip } from './file-name.ts';
 import type { ReadListener } from './fill.ts';
 import { formatGap, missingText, partialRestoreHint } from './gap.ts';
 import { ancestryOf, currentBranch, type History, otherHistories, ownFiles } from './history.ts';
+import { Listing, type ListOptions } from './listing.ts';
+import { isWithin } from './merge-plan.ts';
 import { parseMoment } from './moment.ts';
 import { type Settings, urlOf } from './settings.ts';
 
@@ -34,27 +36,48 @@ export type Source = {
   readonly onRead?: ReadListener | undefined;
 };
 
-/** Runs `work` on a destination for a request. A failure becomes a Refusal with the destination's error. */
+/** Runs `work` on a destination for a request, with the earlier versions of its files if `withVersions`. A failure becomes a Refusal with the destination's error. */
 export async function atDestination<T>(
   deps: BackupDeps,
   settings: Settings,
   work: (destination: Destination) => Promise<T>,
   statusOf: (failure: unknown) => number = statusForFailure,
+  withVersions = false,
 ): Promise<T> {
   const edge = requireBackupIo(deps);
   try {
-    return await work(await edge.destination(settings, createScope().signal));
+    return await work(await edge.destination(settings, createScope().signal, withVersions));
   } catch (error) {
     throw new Refusal(statusOf(error), `cannot use ${urlOf(settings)}: ${messageOf(error)}`);
   }
 }
 
-export function openSource(deps: BackupDeps, settings: Settings): Promise<Source> {
-  return atDestination(deps, settings, async (destination) => ({
-    settings,
-    destination,
-    files: await listFiles(destination, settings.file_prefix, paceOf(deps.env), deps.env.clock.now()),
-  }));
+export function openSource(deps: BackupDeps, settings: Settings, options?: ListOptions): Promise<Source> {
+  const open = async (destination: Destination) => {
+    const { files } = await new Listing(deps.env, settings.file_prefix).read(destination, options);
+    return { settings, destination, files };
+  };
+  return atDestination(deps, settings, open, statusForFailure, true);
+}
+
+/** Tells the operator that a plan reads files which are no longer at the destination as they were written. */
+export function versionWarnings({ full, incrementals }: RestorePlan): readonly string[] {
+  const count = [full, ...incrementals].filter(({ versions }) => versions).length;
+  if (count === 0) return [];
+  return [
+    `Files that were overwritten or deleted in the bucket: ${count} of ${1 + incrementals.length}. Their intact earlier versions are used. Unless they had expired, find out who has changed them.`,
+  ];
+}
+
+/** Adds to a refusal about missing or damaged files that the bucket may still have earlier versions. */
+export function withVersionsHint({ destination: { versionsError } }: Source, error: unknown): unknown {
+  const isAboutFiles =
+    error instanceof Refusal && /no (?:full )?backup|a gap|^\S+\.(?:snap|inc): /.test(error.message);
+  if (!isAboutFiles || !versionsError) return error;
+  return new Refusal(
+    error.status,
+    `${error.message}. If the bucket keeps earlier versions of its files, allow s3:ListBucketVersions and s3:GetObjectVersion: ${versionsError}`,
+  );
 }
 
 /** Builds the response that lists the files, the restorable periods, and the gaps between them. */
@@ -84,6 +107,7 @@ export async function describeFiles(
       bytes: file.bytes,
       lineage,
       restorable: catalogs.get(lineage)?.isRestorable(file) === true,
+      ...(file.versions && { earlier_version: true }),
     };
   });
   const ofEach = <T>(items: (catalog: Catalog) => readonly T[]) =>
@@ -107,7 +131,12 @@ export async function planRestore(
   stored: Tip | undefined,
 ): Promise<RestorePlan> {
   if (request.file && request.time) throw badRequest('give either time or file');
-  const file = source.files.find(({ name }) => name === request.file);
+  const listed = source.files.find(({ name }) => name === request.file);
+  // An incremental backup may have been merged since its name was shown.
+  const merged = listed
+    ? undefined
+    : fileNameParser(source.settings.file_prefix)({ name: request.file ?? '', bytes: 0 });
+  const file = listed ?? source.files.find((one) => merged !== undefined && isWithin(merged, one));
   if (request.file && file === undefined)
     throw badRequest(`${urlOf(source.settings)} contains no backup file with this name`);
   const own = ownHistory(deps, source);
@@ -123,7 +152,12 @@ export async function planRestore(
     );
   }
   const catalog = await catalogOf(deps, history);
-  if (file !== undefined) return catalog.planOfFile(file);
+  if (file !== undefined) {
+    const plan = catalog.planOfFile(file);
+    return merged === undefined
+      ? plan
+      : { ...catalog.planThrough(file), until: merged.to, restoredTo: Math.min(merged.time, file.time) };
+  }
   const moment = parseMoment(request.time);
   const plan = catalog.planFor(moment);
   const isCutShort = stored !== undefined && stored.time > plan.restoredTo && !catalog.has(stored.to);
@@ -163,7 +197,8 @@ function chosenHistory(
   }
   const chosen = request.lineage
     ? all.find(isNamedBy(request.lineage, own))
-    : obviousHistory(all, own, request.force);
+    : (obviousHistory(all, own, request.force) ??
+      obviousHistory(all.filter(hasCurrentFile), own, request.force));
   if (chosen !== undefined) return chosen;
   throw badRequest(
     `choose the lineage to restore; the destination contains ${all.map((history) => describe(history, own)).join(', ')}`,
@@ -182,6 +217,11 @@ function obviousHistory(all: readonly History[], own: History, force: boolean): 
       : undefined;
   const isOutlived = (other: History) => other.id.startsWith(`${first?.id}.`) && endOf(other) <= endOf(first);
   return others.every(isOutlived) ? first : undefined;
+}
+
+/** The files of another cluster may have been deleted on purpose. */
+function hasCurrentFile({ files }: History): boolean {
+  return files.some(({ isHidden }) => !isHidden);
 }
 
 function endOf(history: History | undefined): number {

@@ -5,7 +5,6 @@
  * WAL resumed. If the restore went back to before the snapshot, it follows them to their end instead.
  */
 
-import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
 import { type RestoreLink, restoreLinksAfter, type WalPoint } from '../replication/dr/restores.ts';
@@ -15,7 +14,8 @@ import { INCREMENTAL_NAME, type StateSink } from '../storage/archive/archive.ts'
 import { readMessages } from '../storage/archive/read.ts';
 import type { EncodedRecord, LogRecord, Reading } from '../storage/ledger/ledger.ts';
 import { decodeRecord } from '../storage/ledger/wal/record.ts';
-import { type BackupDeps, type Destination, requireBackupIo } from './deps.ts';
+import type { BackupDeps } from './deps.ts';
+import { Fetcher } from './fetch.ts';
 import { type BackupFile, indexOf, lineageOf, type Point, pointOf } from './file-name.ts';
 import type { Source } from './source.ts';
 
@@ -99,7 +99,7 @@ export function legsFrom(index: number, links: readonly RestoreLink[]): readonly
  */
 export async function readIncrementalBackup(
   deps: BackupDeps,
-  destination: Destination,
+  fetcher: Fetcher,
   file: BackupFile,
   records: StateSink['records'],
 ): Promise<void> {
@@ -110,16 +110,12 @@ export async function readIncrementalBackup(
     records,
     end: async () => undefined,
   };
-  async function* fetched(): AsyncGenerator<Bytes> {
-    try {
-      yield* destination.get(file);
-    } catch (error) {
-      throw new Refusal(503, `could not read the backup file ${file.name}: ${messageOf(error)}`);
-    }
+  try {
+    await fetcher.openOwn(file).read((state) => readMessages(state, sha256, sink));
+  } catch (error) {
+    if (!(error instanceof Refusal) || error.status !== 503) throw error;
+    throw new Refusal(503, `could not read the backup file ${file.name}: ${error.message}`);
   }
-  await requireBackupIo(deps)
-    .unpack(fetched())
-    .read((state) => readMessages(state, sha256, sink));
 }
 
 /** Reads towards `end` in the stranded sets of restores. Returns whether the reader has reached it. */
@@ -176,20 +172,21 @@ async function readFiles(
   end: WalPoint | undefined,
 ): Promise<void> {
   const { ledger } = deps.barrier;
+  using searcher = new Fetcher(deps, destination, []);
   const isLast = async (file: BackupFile) =>
     end
-      ? hasEntry(deps, destination, file, end)
+      ? hasEntry(deps, searcher, file, end)
       : indexOf(file.to) + 1 >= ledger.unbrokenFrom() && isInWal(ledger, file.to);
   const isWanted = ({ index }: EncodedRecord) => end === undefined || index <= end.index;
-  for (const file of await chainOf(isLast, files, reader.position.index))
-    await readIncrementalBackup(deps, destination, file, (records) =>
-      advance(reader, records.filter(isWanted)),
-    );
+  const chain = await chainOf(isLast, files, reader.position.index);
+  using fetcher = new Fetcher(deps, destination, chain);
+  for (const file of chain)
+    await readIncrementalBackup(deps, fetcher, file, (records) => advance(reader, records.filter(isWanted)));
 }
 
 async function hasEntry(
   deps: BackupDeps,
-  destination: Destination,
+  fetcher: Fetcher,
   file: BackupFile,
   entry: WalPoint,
 ): Promise<boolean> {
@@ -197,7 +194,7 @@ async function hasEntry(
   if (file.lineage !== lineageOf(deps.barrier)) return false;
   if (indexOf(file.from ?? file.to) >= entry.index || indexOf(file.to) <= entry.index) return false;
   let isFound = false;
-  await readIncrementalBackup(deps, destination, file, async (records) => {
+  await readIncrementalBackup(deps, fetcher, file, async (records) => {
     isFound ||= records.some(({ hash }) => hash === entry.hash);
   });
   return isFound;

@@ -108,6 +108,10 @@ export class WindowMonitor {
     return this.save();
   }
 
+  isCorrupt({ name }: BackupFile): boolean {
+    return this.#corrupt.includes(name);
+  }
+
   /** Records the result of reading a file, and returns whether that changed anything. */
   noteRead({ name }: BackupFile, isIntact: boolean): boolean {
     if (this.#corrupt.includes(name) !== isIntact) return false;

@@ -1,9 +1,10 @@
 /**
- * Runs one conversion at a time: a restore or dry run of a Vault or OpenBao snapshot. The code in `convert/` is loaded on first
+ * Runs one conversion at a time: a restore or dry run of a Vault or OpenBao snapshot, or the restore of locked files. The code in `convert/` is loaded on first
  * use. A job needs key shares of the snapshot's cluster: a restore gets them through sys/unseal, and a dry run through `submit`.
  * A stored marker tells the other nodes that a restore is pending (pending-restore.ts).
  */
 import { type ConversionStatus, hasEnded } from '@holdfast/api/conversion-status';
+import type { LockedRestore } from '../backup/unlock.ts';
 import type { Bytes } from '../base/bytes.ts';
 import { badRequest, sealedRefusal } from '../base/refusal.ts';
 import type { JobDeps } from '../convert/restore/deps.ts';
@@ -16,7 +17,7 @@ import { checkShareLength } from '../storage/seal/share-text.ts';
 import type { PendingRestore } from './pending-restore.ts';
 
 const BUSY =
-  'another Vault or OpenBao snapshot is being read: wait for it, or cancel it with "operator raft snapshot restore -cancel"';
+  'another snapshot is being read: wait for it, or cancel it with "operator raft snapshot restore -cancel"';
 const NO_SUCH_RUN =
   'no dry run or restore with this ID is in progress: it has ended, or the active node has changed';
 
@@ -33,15 +34,18 @@ export class Conversions implements ConversionControl {
   }
 
   /** Starts a job. Refusal 400 while another one is running. */
-  async start(request: ConversionRequest): Promise<ConversionStatus> {
+  async start(request: ConversionRequest | LockedRestore): Promise<ConversionStatus> {
     const deps = { ...this.#deps(), pending: this.pending };
-    const { startJob } = await import('../convert/restore/start.ts');
+    const begin =
+      'lock' in request
+        ? await import('../convert/restore/locked.ts').then((m) => () => m.startLockedRestore(deps, request))
+        : await import('../convert/restore/start.ts').then((m) => () => m.startJob(deps, request));
     const before = this.#job?.status();
     // The operator who began the dry run may have left it at the prompt.
     if (before?.dry_run && before.state === 'awaiting-keys') await this.#job?.cancel();
     if (this.#running() !== undefined) throw badRequest(BUSY);
     if (deps.core.nodeState() !== 'active') throw sealedRefusal();
-    this.#job = startJob(deps, request);
+    this.#job = begin();
     return this.#job.started();
   }
 

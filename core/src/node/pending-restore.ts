@@ -1,5 +1,5 @@
 /**
- * Tracks a restore of a Vault or OpenBao snapshot that is waiting for key shares or converting. A stored marker announces it to
+ * Tracks the restore of another cluster's data that is waiting for key shares, or reading the data. A stored marker announces it to
  * all nodes, and it ends with the swap, which replaces the cluster's data. Meanwhile every node reports that it is sealed, but
  * keeps its barrier open: the active node keeps the leader lease, standby nodes forward to it, and a failure needs no unseal.
  *
@@ -31,9 +31,9 @@ const NOTICED_MS = 2 * NODE_ECHO_MS;
 const POLL_MS = 50;
 
 const ABANDONED =
-  'the restore of a Vault or OpenBao snapshot was abandoned, because the active node stopped or changed. The former data is unchanged, and its keys and tokens apply. Restore the snapshot again';
+  'the restore was abandoned, because the active node stopped or changed. The former data is unchanged, and its keys and tokens apply. Restore the snapshot again';
 const UNKNOWN =
-  'this node restarted during the restore of a Vault or OpenBao snapshot, and does not know its outcome. Do not restore again before you have read the status of the active node. If the restore has completed, the keys of the source apply once this node has caught up. If every node has restarted and reports this, unseal with the former keys';
+  'this node restarted during a restore, and does not know its outcome. Do not restore again before you have read the status of the active node. If the restore has completed, the keys of the source apply once this node has caught up. If every node has restarted and reports this, unseal with the former keys';
 
 export class PendingRestore {
   readonly #deps: PendingRestoreDeps;

@@ -28,12 +28,12 @@ export function backupEdge(env: Env, storage: StorageConfig): BackupEdge {
       : [];
   return {
     suggestedDirectory: suggestedDirectory(storage),
-    async destination(settings, signal) {
+    async destination(settings, signal, withVersions) {
       if (settings.storage_type === 'local')
         return folderDestination(settings.path_prefix, forbidden, signal);
       // Imported on demand, so that a server without S3 backups does not load the AWS SDK.
       const { Bucket } = await import('./s3/bucket.ts');
-      return new Bucket(settings, signal);
+      return new Bucket(settings, signal, withVersions);
     },
     pack: (archive) => packSnapshot(archive, storage.kind === 'embedded' ? storage.path : undefined),
     unpack: archiveFile,

@@ -4,7 +4,9 @@ import { createReadStream } from 'node:fs';
 import { open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Content, Destination, StoredFile } from '@holdfast/core/backup/deps';
+import type { Bytes } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
+import { Outage } from '@holdfast/core/base/outage';
 import { Fault } from '@holdfast/core/base/refusal';
 import { isInsideAny, resolveExistingPart } from '../audit/target.ts';
 import { syncPath } from '../process/durable-file.ts';
@@ -19,6 +21,7 @@ const ABANDONED_MS = 3_600_000;
 const UNSYNCED_BYTES_MAX = 8 * 1024 * 1024;
 const STATS_AT_ONCE = 32;
 const READ_BYTES = 1024 * 1024;
+const SILENCE_MS_MAX = 120_000;
 
 /** Returns the destination for the folder `path`. Throws Fault if it is inside one of the `forbidden` folders. */
 export async function folderDestination(
@@ -31,7 +34,9 @@ export async function folderDestination(
     throw new Fault("the directory is inside the server's own storage; choose another disk");
   }
   return {
-    list: (prefix) => list(folder, prefix),
+    // File system calls share four threads with the storage.
+    parallel: 2,
+    list: async (prefix, after) => ({ files: await list(folder, prefix, after), isTruncated: false }),
     async put(name, content) {
       await makeFolder(folder, 0o700);
       const partial = join(folder, name + PARTIAL);
@@ -45,9 +50,28 @@ export async function folderDestination(
       }
       await syncPath(folder);
     },
-    get: ({ name }) => createReadStream(join(folder, name), { highWaterMark: READ_BYTES }),
+    get: ({ name, bytes }) => read(join(folder, name), bytes),
     delete: (name) => rm(join(folder, name), { force: true }),
   };
+}
+
+/** A network disk that hangs never fails a read by itself. */
+async function* read(path: string, listedBytes: number): AsyncGenerator<Bytes> {
+  const stream = createReadStream(path, { highWaterMark: Math.min(READ_BYTES, listedBytes + 1024) });
+  const pieces = stream[Symbol.asyncIterator]();
+  try {
+    for (;;) {
+      const late = Promise.withResolvers<never>();
+      const silent = () =>
+        late.reject(new Outage(`the disk has not responded for ${SILENCE_MS_MAX / 1000} s`));
+      const timer = setTimeout(silent, SILENCE_MS_MAX);
+      const next = await Promise.race([pieces.next(), late.promise]).finally(() => clearTimeout(timer));
+      if (next.done) return;
+      yield next.value;
+    }
+  } finally {
+    stream.destroy();
+  }
 }
 
 async function write(path: string, content: Content, signal: Signal): Promise<void> {
@@ -63,8 +87,10 @@ async function write(path: string, content: Content, signal: Signal): Promise<vo
   await file.sync();
 }
 
-async function list(folder: string, prefix: string): Promise<readonly StoredFile[]> {
-  const names = ((await readdir(folder).catch(unlessAbsent)) ?? []).filter((name) => name.startsWith(prefix));
+async function list(folder: string, prefix: string, after: string): Promise<readonly StoredFile[]> {
+  const names = ((await readdir(folder).catch(unlessAbsent)) ?? []).filter(
+    (name) => name.startsWith(prefix) && name > after,
+  );
   const files: StoredFile[] = [];
   const inspectFile = async (name: string) => {
     const stats = await stat(join(folder, name)).catch(unlessAbsent);
@@ -76,7 +102,7 @@ async function list(folder: string, prefix: string): Promise<readonly StoredFile
   for (let at = 0; at < names.length; at += STATS_AT_ONCE) {
     await Promise.all(names.slice(at, at + STATS_AT_ONCE).map(inspectFile));
   }
-  return files;
+  return files.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 function unlessAbsent(error: NodeJS.ErrnoException): undefined {

@@ -121,11 +121,12 @@ test('after a split brain, a new server takes the promoted cluster and says so, 
   await a.task('run');
   await assert.rejects(restore(fresh, order), /400 choose the lineage/);
   world.pass();
+  await put(b, 'newest of b');
   await b.task('run');
-  const { root } = b.ledger.head();
   await Promise.all([a.vault.close(), b.vault.close()]);
   const restored = await restore(fresh, order);
-  assert.equal(restored.root, root);
+  await fresh.call('POST', 'sys/unseal', Object.assign(fresh.keys, b.keys));
+  assert.equal((await fresh.call('GET', 'secret/who')).value, 'newest of b');
   assert.match(restored.warnings[0], /clusters that both served.*give its lineage: \w{8}\.\w{8} /);
 });
 
@@ -163,10 +164,11 @@ test('files that 0.5.0 wrote after a failover, whose names have no branch, resto
   await b.call('POST', `${DR}/secondary/promote`, { force: true }, OPERATION_TOKEN);
   await put(b, 'b');
   await b.task('run');
-  const { root } = b.ledger.head();
   await b.vault.close();
   for (const name of world.files('.inc'))
     renameSync(join(world.folder, name), join(world.folder, name.replace(/(\.\w{8}){2}\.\w+-/, '-')));
   const fresh = await world.start('new');
-  assert.equal((await restore(fresh, { path_prefix: world.folder, force: true })).root, root);
+  await restore(fresh, { path_prefix: world.folder, force: true });
+  await fresh.call('POST', 'sys/unseal', Object.assign(fresh.keys, b.keys));
+  assert.equal((await fresh.call('GET', 'secret/who')).value, 'b');
 });

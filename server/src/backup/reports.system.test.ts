@@ -33,8 +33,8 @@ async function drill(site: Site): Promise<string> {
 async function rebuilt(world: ReturnType<typeof sites>, keys: Site['keys'], order = {}) {
   const site = await world.start('new');
   const response = await restore(site, { path_prefix: world.folder, force: true, ...order });
-  await site.call('POST', 'sys/unseal', Object.assign(site.keys, keys));
-  return { site, response };
+  const unsealed = await site.call('POST', 'sys/unseal', Object.assign(site.keys, keys));
+  return { site, response, unsealed };
 }
 
 test('both sites list the reports of a drill and a restore, which a restore to an earlier time keeps', async (t) => {
@@ -111,9 +111,9 @@ test('a rebuild says that lost writes were unresolved, and the backup itself has
   assert.equal(files.length, 1);
   for (const name of files) rmSync(join(world.folder, name));
   world.pass();
-  const { site, response } = await rebuilt(world, a.keys, { replace_original: true });
+  const { site, unsealed } = await rebuilt(world, a.keys, { replace_original: true });
   const unresolved = /had lost were still unresolved \(an unknown number of WAL entries\)/;
-  assert.match(response.warnings.join(), unresolved);
+  assert.match(unsealed.warnings.join(), unresolved);
   await listed(['rebuild', 'promote'], site);
   assert.match(
     (await site.call('GET', `${DR}/reports/${(await listOf(site))[0]?.report_id}`)).text,

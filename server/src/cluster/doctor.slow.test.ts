@@ -23,6 +23,7 @@ import type { NodeFacts } from '@holdfast/core/replication/operations/deps';
 import type { Trace } from '@holdfast/core/replication/operations/doctor/prober';
 import { MemoryNetwork } from '@holdfast/core/replication/testing/memory-network';
 import { sealsOf, TestKeyService } from '@holdfast/core/storage/seal/testing/key-service';
+import { pageOf } from '@holdfast/core/testing/backup-edge';
 import { SeveralNodes } from '@holdfast/core/testing/several-nodes';
 import type { AnyJson } from '../../../tools/cluster/api.ts';
 import { backupEdge } from '../backup/edge.ts';
@@ -48,8 +49,13 @@ type Faults = {
 function memoryFolder(): Destination {
   const files = new Map<string, Bytes>();
   return {
-    list: async (prefix) =>
-      [...files].flatMap(([name, { length }]) => (name.startsWith(prefix) ? [{ name, bytes: length }] : [])),
+    parallel: 1,
+    list: async (prefix, after) =>
+      pageOf(
+        [...files].map(([name, { length }]) => [name, length] as const),
+        prefix,
+        after,
+      ),
     put: async (name, { bytes }) => void files.set(name, concat(...(await Array.fromAsync(bytes)))),
     async *get({ name }) {
       yield files.get(name) ?? assert.fail(name);

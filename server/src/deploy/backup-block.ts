@@ -7,7 +7,7 @@ import { dirname, resolve } from 'node:path';
 import { sysBackupConfig } from '@holdfast/api/endpoints/sys-backup';
 import { decodeText } from '@holdfast/api/text';
 import { messageOf } from '@holdfast/api/values';
-import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
+import { DEFAULTS, settingsToStore } from '@holdfast/core/backup/settings';
 import type { Environment } from '../config/assemble.ts';
 import type { BlockReader } from '../config/block-reader.ts';
 import { ConfigError, positionText, type SourcePosition } from '../config/findings.ts';
@@ -38,7 +38,7 @@ export function readBackup(reader: BlockReader, place: SourcePosition): Backup |
     return undefined;
   }
   try {
-    return { place, fields, settings: mergeSettings(DEFAULTS, given) };
+    return { place, fields, settings: settingsToStore(DEFAULTS, given) };
   } catch (error) {
     reader.findings.problem(place, `backup: ${messageOf(error)}`);
     return undefined;

@@ -120,7 +120,7 @@ export function createApiCalls(deps: {
     const pace = deps.pace();
     const isSnapshotTransfer = SNAPSHOT_PATHS.has(target.path);
     // The listener's write timeout would end a long restore. The upload has its own limit.
-    if (isSnapshotTransfer) response.setTimeout(0);
+    if (isSnapshotTransfer || target.path === RESTORE) response.setTimeout(0);
     let bufferedBody: Uint8Array | undefined = takesBody(method) ? undefined : EMPTY;
     const body = async (): Promise<Uint8Array> => {
       if (bufferedBody !== undefined) return bufferedBody;

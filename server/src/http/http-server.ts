@@ -73,6 +73,7 @@ export type HttpServer = {
 /** How often Node checks for connections that are too slow, ms. */
 const SLOW_CHECK_MS = 1000;
 const HANDSHAKE_MS_MAX = 10_000;
+const SIGN_OF_LIFE_MS = 5000;
 /** The response to plain HTTP on a TLS port. It has Go's message, which operators search for. */
 const PLAIN_TO_TLS = [
   'HTTP/1.0 400 Bad Request',
@@ -107,6 +108,7 @@ export function createHttpServer(settings: HttpSettings, deps: HttpServerDeps): 
       });
       handleClientError(error, request.socket);
     });
+    if (request.headers['prefer'] === 'processing') sendSignsOfLife(request, response);
     front.serve(request, response, current, ingressOf(request));
   });
   const expecting = new WeakSet<IncomingMessage>();
@@ -237,6 +239,17 @@ function limitBody(
     if (!request.complete && !response.headersSent) late();
   }, msMax).unref();
   response.on('close', () => clearTimeout(timer));
+}
+
+/**
+ * Sends 102 during a long request, so that a TCP load balancer does not close its connection as idle. The client must ask for it,
+ * because some take an interim response for the final one. So do some HTTP proxies, which therefore get none.
+ */
+function sendSignsOfLife(request: IncomingMessage, response: ServerResponse): void {
+  if (request.httpVersion !== '1.1' || 'x-forwarded-for' in request.headers) return;
+  const send = () => request.complete && !response.headersSent && response.writeProcessing();
+  const timer = setInterval(send, SIGN_OF_LIFE_MS).unref();
+  response.on('close', () => clearInterval(timer));
 }
 
 function declaresTooMuch(request: IncomingMessage, config: ListenerConfig): boolean {

@@ -32,6 +32,8 @@ export type Exchange = {
   readonly resolve?: Resolve;
   /** The deadline of this attempt, beside the caller's signal. */
   readonly msMax?: number;
+  /** Is called whenever a part of the response arrives. With it, `msMax` limits only the pauses. */
+  readonly received?: ((status: number) => void) | undefined;
   /** A unix socket to dial in place of the URL's host. */
   readonly socketPath?: string | undefined;
   /**
@@ -56,7 +58,7 @@ export function userAgent(): string {
 
 /** One attempt, which follows no redirect. Throws Fault, whose cause is the error of the connection. */
 export async function exchange(outgoing: Exchange, signal?: Signal): Promise<HttpReply> {
-  const { url, msMax } = outgoing;
+  const { url, msMax, received } = outgoing;
   // A proxy resolves names itself, but an address can be checked here.
   if (!outgoing.isConfigured) hostOf(url);
   const ending = new AbortController();
@@ -67,7 +69,11 @@ export async function exchange(outgoing: Exchange, signal?: Signal): Promise<Htt
   let response: IncomingMessage | undefined;
   try {
     response = await send(outgoing, ending.signal);
-    return await replyOf(response, outgoing.replyBytesMax);
+    const { statusCode = 0 } = response;
+    return await replyOf(response, outgoing.replyBytesMax, () => {
+      if (received) deadline?.refresh();
+      received?.(statusCode);
+    });
   } catch (error) {
     if (msMax !== undefined && ending.signal.aborted && !signal?.aborted) {
       const late = Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' });
@@ -171,13 +177,18 @@ function headOf({ statusCode = 0, headers }: IncomingMessage): Omit<HttpReply, '
   return { status: statusCode, headers: Object.fromEntries(texts) };
 }
 
-async function replyOf(response: IncomingMessage, bytesMax: number): Promise<HttpReply> {
+async function replyOf(
+  response: IncomingMessage,
+  bytesMax: number,
+  received: () => void,
+): Promise<HttpReply> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response) {
     bytes += chunk.length;
     if (bytes > bytesMax) throw new Error('the response is too large');
     chunks.push(chunk);
+    received();
   }
   const body = Buffer.concat(chunks, bytes);
   return {

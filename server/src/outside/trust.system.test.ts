@@ -10,7 +10,6 @@ import { createServer as createTlsServer } from 'node:tls';
 import { pem } from '@holdfast/api/pem';
 import type { DatabaseKind } from '@holdfast/core/base/databases';
 import { certify, SERVER } from '@holdfast/core/base/x509/testing/authority';
-import { sdkTransport } from '../backup/s3/transport.ts';
 import { callApi } from '../cluster/unwrap.ts';
 import { parseDatabaseAddress } from '../config/database-address.ts';
 import { discover } from '../raft/discovery/discover.ts';
@@ -20,6 +19,7 @@ import { configWith, NEVER, openSeal, stanza } from '../seal/testing/open-seal.t
 import { endpointOf } from '../storage/etcd/endpoints.ts';
 import { Connection } from '../storage/postgresql/connection.ts';
 import { serverHome } from '../testing/server-process.ts';
+import { sdkTransport } from './aws/transport.ts';
 import { linkOperations } from './databases/links.ts';
 import { createDirectories } from './directories/directories.ts';
 import { httpOutside } from './http.ts';

@@ -96,7 +96,7 @@ test('a snapshot is not written to its end for a client that has left', async ()
 function answerWith(state: AsyncIterable<Uint8Array>) {
   const archive: Archive = {
     state,
-    summary: () => ({ index: 1, term: 1, nodeId: '', nodeAddress: '' }),
+    summary: () => ({ index: 1, term: 1 }),
     seal: (sums) => sums,
   };
   return openEdge({

@@ -26,7 +26,7 @@ export async function packFileStorage(directory: string): Promise<PackedFile> {
   await mustBeFileStorage(directory);
   const archive = {
     state: piecesOf(entriesBelow(directory, '')),
-    summary: () => ({ index: 0, term: 0, nodeId: '', nodeAddress: '' }),
+    summary: () => ({ index: 0, term: 0 }),
     seal: () => EMPTY,
   };
   return packSnapshot(archive, undefined, SNAPSHOT_ID.files).catch((error: unknown) => {

@@ -11,8 +11,8 @@ import { badRequest, type Refusal } from '@holdfast/core/base/refusal';
 import type { ArchiveFile, ArchiveRead, ForeignArchive } from '@holdfast/core/storage/archive/archive';
 import { paxSize, readTarHeader, TAR_BLOCK_BYTES, type TarMember, tarPadding } from './tar.ts';
 
-/** The size limit of the tar members other than the state. */
-const SMALL_BYTES_MAX = 64 * 1024;
+/** The size limit of the tar members other than the state. `meta.json` has the keyring, which may fill a storage entry. */
+const SMALL_BYTES_MAX = 2 * 1024 * 1024;
 const SMALL_MEMBERS_MAX = 32;
 /**
  * The size of the decompressed pieces. They are large because under load each waits for a turn of the event loop. Hashing one
@@ -34,6 +34,8 @@ export type SnapshotMeta = {
   readonly Index: number;
   readonly Term: number;
   readonly Version: number;
+  /** In a Holdfast snapshot: what unlocks its state. */
+  readonly Lock?: unknown;
 };
 
 export type OpenedSnapshot<T> = ArchiveRead<T> & { readonly meta: SnapshotMeta };
@@ -42,7 +44,12 @@ export type OpenedSnapshot<T> = ArchiveRead<T> & { readonly meta: SnapshotMeta }
 export function archiveFile(source: AsyncIterable<Uint8Array>): ArchiveFile {
   let opened: TarReader | undefined;
   const members = () => (opened ??= new TarReader(new GunzipReader(source)));
-  return { foreign: () => members().foreign(), read: (take) => members().read(take) };
+  return {
+    foreign: () => members().foreign(),
+    lock: () => members().peek((meta) => meta?.Lock),
+    read: (take) => members().read(take),
+    close: () => opened?.close(),
+  };
 }
 
 /** Reads a snapshot, and passes its state to `take`. Throws Refusal 400 with the cause if it is not a snapshot, or is incomplete. */
@@ -54,12 +61,12 @@ export function openSnapshot<T>(
 }
 
 /** Reads the metadata at the start of a snapshot, without verifying it. Undefined if there is none. */
-export async function readSnapshotMeta(source: AsyncIterable<Uint8Array>): Promise<SnapshotMeta | undefined> {
-  const input = new GunzipReader(source);
-  const members = new TarReader(input);
-  await members.stateHead().catch(() => undefined);
-  input.end();
-  return members.meta();
+export function readSnapshotMeta(source: AsyncIterable<Uint8Array>): Promise<SnapshotMeta | undefined> {
+  const members = new TarReader(new GunzipReader(source));
+  return members
+    .peek((meta) => meta)
+    .catch(() => undefined)
+    .finally(() => members.close());
 }
 
 class TarReader {
@@ -81,10 +88,23 @@ class TarReader {
     return undefinedOnError(() => JSON.parse(String(this.#small.get('meta.json'))) ?? undefined);
   }
 
-  async foreign(): Promise<ForeignArchive | undefined> {
+  /** Passes the members before the state to `look`. They are not verified yet. */
+  async peek<T>(look: (meta: SnapshotMeta | undefined, state: TarMember) => T): Promise<T> {
     try {
-      const { size, seconds } = await this.stateHead();
-      const meta = this.meta();
+      const state = await this.stateHead();
+      return look(this.meta(), state);
+    } catch (error) {
+      this.close();
+      throw this.#input.causeOf(error);
+    }
+  }
+
+  close(): void {
+    this.#input.end();
+  }
+
+  foreign(): Promise<ForeignArchive | undefined> {
+    return this.peek((meta, { size, seconds }) => {
       if (meta === undefined || meta.ID === SNAPSHOT_ID.own) return undefined;
       if (!Number.isSafeInteger(meta.Index) || !Number.isSafeInteger(meta.Term)) throw notASnapshot();
       const kind = meta.ID === SNAPSHOT_ID.files ? 'files' : 'raft';
@@ -96,10 +116,7 @@ class TarReader {
         takenAt: seconds * 1000,
         voters: votersOf(meta),
       };
-    } catch (error) {
-      this.#input.end();
-      throw this.#input.causeOf(error);
-    }
+    });
   }
 
   async read<T>(take: (state: AsyncIterable<Uint8Array>) => Promise<T>): Promise<OpenedSnapshot<T>> {

@@ -16,6 +16,7 @@ import type { Archive, ArchiveSummary } from '@holdfast/core/storage/archive/arc
 import { isOutOfSpace } from '../storage/free-space.ts';
 import { BATCH_BYTES, writeInBatches } from './batches.ts';
 import { SNAPSHOT_ID } from './open.ts';
+import { type ScratchCipher, scratchCipher } from './scratch-cipher.ts';
 import { TAR_END, tarHeader, tarPadding } from './tar.ts';
 
 /** The reader of the file encrypts or hashes this much in one step. */
@@ -48,7 +49,15 @@ export async function packSnapshot(
       yield tarPadding(size);
     };
     let written = 0;
-    for await (const bytes of writeInBatches(file, storedGzip(raw()))) written += bytes;
+    // Only the state of a Holdfast snapshot hides the names of its entries.
+    const cipher: ScratchCipher = id === SNAPSHOT_ID.own ? (_, bytes) => bytes : scratchCipher();
+    const stored = async function* () {
+      for await (const piece of storedGzip(raw())) {
+        yield cipher(written, piece);
+        written += piece.length;
+      }
+    };
+    for await (const _ of writeInBatches(file, stored()));
     const seconds = Math.floor(Date.now() / 1000);
     const meta = Buffer.from(`${JSON.stringify(metaOf(id, archive.summary(), size))}\n`);
     const sums = Buffer.from(`${sha256(meta)}  meta.json\n${hash.digest('hex')}  state.bin\n`);
@@ -65,7 +74,7 @@ export async function packSnapshot(
     );
     return {
       length: head.length + written + tail.length,
-      bytes: joined(head, file, written, tail),
+      bytes: joined(head, { file, length: written, cipher }, tail),
       discard: () => file.close(),
     };
   } catch (error) {
@@ -84,8 +93,11 @@ export async function openUnlinked(folder: string): Promise<FileHandle> {
 
 async function* joined(
   head: Uint8Array,
-  file: FileHandle,
-  length: number,
+  {
+    file,
+    length,
+    cipher,
+  }: { readonly file: FileHandle; readonly length: number; readonly cipher: ScratchCipher },
   tail: Uint8Array,
 ): AsyncGenerator<Uint8Array> {
   try {
@@ -95,7 +107,7 @@ async function* joined(
       const { bytesRead } = await file.read(batch, 0, batch.length, at);
       if (bytesRead === 0) throw new Error('a snapshot became shorter while it was sent');
       for (let from = 0; from < bytesRead; from += PIECE_BYTES)
-        yield batch.subarray(from, Math.min(from + PIECE_BYTES, bytesRead));
+        yield cipher(at + from, batch.subarray(from, Math.min(from + PIECE_BYTES, bytesRead)));
       at += bytesRead;
     }
     yield tail;
@@ -108,18 +120,18 @@ function member(name: string, content: Uint8Array, seconds: number): Uint8Array 
   return Buffer.concat([tarHeader(name, content.length, seconds), content, tarPadding(content.length)]);
 }
 
-/** The fields of Vault's `meta.json`, by which tools describe a snapshot. */
-function metaOf(id: string, { index, term, nodeId, nodeAddress }: ArchiveSummary, size: number): object {
-  const servers = [{ Suffrage: 0, ID: nodeId, Address: nodeAddress }];
+/** The fields of Vault's `meta.json`, by which tools describe a snapshot. It names no node. */
+function metaOf(id: string, { index, term, lock }: ArchiveSummary, size: number): object {
   return {
     Version: 1,
     ID: id,
     Index: index,
     Term: term,
     Peers: null,
-    Configuration: { Servers: servers },
+    Configuration: { Servers: [] },
     ConfigurationIndex: 0,
     Size: size,
+    Lock: lock,
   };
 }
 

@@ -1,4 +1,4 @@
-/** The file that holds a snapshot while it is converted or loaded. */
+/** The encrypted file that holds a snapshot while it is converted, exported, merged or loaded. */
 import { readSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,6 +7,7 @@ import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { isOutOfSpace, sizesFor } from '../storage/free-space.ts';
 import { writeWhole } from './batches.ts';
 import { openUnlinked } from './pack.ts';
+import { scratchCipher } from './scratch-cipher.ts';
 
 /** Creates the file in the folder `given`, or else in the system's temporary folder. */
 export async function scratchFile(given: string | undefined, bytes: number): Promise<ScratchFile> {
@@ -25,22 +26,23 @@ export async function scratchFile(given: string | undefined, bytes: number): Pro
   };
   await requireSpace(bytes);
   const file = await openUnlinked(folder);
+  const cipher = scratchCipher();
   return {
     async append(parts) {
       const length = parts.reduce((sum, part) => sum + part.length, 0);
       // An upload need not declare its size, and must also leave the reserve for the live data.
       if (written + length > promised) await requireSpace(length);
+      const encrypted = cipher(written, Buffer.concat(parts, length));
       written += length;
-      await writeWhole(file, parts, length).catch((error: unknown) => {
+      await writeWhole(file, [encrypted], length).catch((error: unknown) => {
         throw isOutOfSpace(error) ? noSpace() : error;
       });
     },
     read(offset, length) {
-      const { buffer, byteOffset } = Buffer.allocUnsafe(length);
-      const read = new Uint8Array(buffer, byteOffset, length);
+      const read = Buffer.allocUnsafe(length);
       if (file.fd < 0 || readSync(file.fd, read, 0, length, offset) < length)
         throw new Fault('the scratch file of a snapshot was discarded or truncated');
-      return read;
+      return cipher(offset, read);
     },
     discard: () => file.close(),
   };

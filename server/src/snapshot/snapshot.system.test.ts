@@ -36,7 +36,7 @@ async function collect(parts: AsyncIterable<Uint8Array>): Promise<Buffer> {
 function archive(state: AsyncIterable<Uint8Array>): Archive {
   return {
     state,
-    summary: () => ({ index: 7, term: 2, nodeId: 'n', nodeAddress: 'a:8201' }),
+    summary: () => ({ index: 7, term: 2 }),
     seal: (sums) => Buffer.concat([Buffer.from('sealed '), sums]),
   };
 }

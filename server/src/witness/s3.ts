@@ -10,7 +10,6 @@ import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand } from '@aws-sd
 import { folderOf, type Settings } from '@holdfast/core/backup/settings';
 import { Fault } from '@holdfast/core/base/refusal';
 import { encryptionOf, endpointOf, reasonOf, s3Client, statusOf } from '../backup/s3/client.ts';
-import { forgetServerCredentials } from '../backup/s3/credentials.ts';
 import { isInTheClear } from '../outside/aws/on-demand.ts';
 import type { Session } from './witness.ts';
 
@@ -27,8 +26,7 @@ const FORM_TEST_MS_MAX = 10_000;
  * clear.
  */
 export function s3Sessions(settings: Settings): () => Session {
-  const hasKeys = settings.aws_access_key_id !== '';
-  if (!hasKeys && isInTheClear(endpointOf(settings))) {
+  if (settings.aws_access_key_id === '' && isInTheClear(endpointOf(settings))) {
     throw new Fault(
       `witness "s3": the server's own AWS credentials are not used over plain http: give keys, or use https`,
     );
@@ -43,7 +41,6 @@ export function s3Sessions(settings: Settings): () => Session {
     Key: `${folderOf(settings)}holdfast-witness/${name}`,
   });
   const fail = (error: unknown): never => {
-    if (!hasKeys && [400, 403].includes(statusOf(error) ?? 0)) forgetServerCredentials();
     throw new Fault(reasonOf(error));
   };
 

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 import type { Invariant } from './checker.ts';
 
 /** The hashes of the WAL entries at which a file begins, unless it is a full backup, and ends: see docs/formats/backup.md. */
-const POINTS = /-(?:\d+\.([0-9a-f]{12})-)?\d+\.([0-9a-f]{12})\.(?:snap|inc)$/;
+const POINTS = /-(?:\d+\.([0-9a-f]{12})-)?\d+\.([0-9a-f]{12})(?:\.m\d)?\.(?:snap|inc)$/;
 
 type File = {
   readonly name: string;

@@ -1,38 +1,22 @@
 /** A directory of backup files in memory, which all clusters of a world share. */
 import type { BackupEdge, Destination } from '@holdfast/core/backup/deps';
-import { type Bytes, concat, utf8 } from '@holdfast/core/base/bytes';
+import { type Bytes, concat } from '@holdfast/core/base/bytes';
 import { Fault } from '@holdfast/core/base/refusal';
 import { memoryFile } from '@holdfast/core/convert/source/testing/vault';
 import { memoryEngine } from '@holdfast/core/storage/engine/memory';
+import { MEMORY_ARCHIVES, pageOf } from '@holdfast/core/testing/backup-edge';
 
 export type FileAccess = { readonly action: 'write' | 'read' | 'delete'; readonly name: string };
-
-const SUMS = utf8('checksums');
 
 export class BackupDirectory {
   readonly #files = new Map<string, Bytes>();
 
-  /** The backup I/O of one cluster. A file is the length of its sealed checksums, then those, and then the state. */
+  /** The backup I/O of one cluster. */
   edge(accessed: (access: FileAccess) => void): BackupEdge {
     return {
       suggestedDirectory: '',
       destination: async () => this.destination(accessed),
-      async pack(archive) {
-        const state = await Array.fromAsync(archive.state);
-        const sealed = archive.seal(SUMS);
-        const file = concat(Uint8Array.of(sealed.length), sealed, ...state);
-        return { length: file.length, bytes: [file], discard: async () => undefined };
-      },
-      unpack: (bytes) => ({
-        async read(take) {
-          const file = concat(...(await Array.fromAsync(bytes)));
-          const end = 1 + (file[0] ?? 0);
-          const state = async function* () {
-            yield file.subarray(end);
-          };
-          return { taken: await take(state()), sums: SUMS, sealedSums: file.subarray(1, end) };
-        },
-      }),
+      ...MEMORY_ARCHIVES,
       scratch: async () => ({ engine: memoryEngine('inmem'), discard: async () => undefined }),
       scratchFile: memoryFile,
       readRequest: () => Promise.reject(new Fault('a world runs no drills')),
@@ -42,8 +26,13 @@ export class BackupDirectory {
   destination(accessed?: (access: FileAccess) => void): Destination {
     const files = this.#files;
     return {
-      list: async (prefix) =>
-        [...files].flatMap(([name, { length }]) => (name.startsWith(prefix) ? { name, bytes: length } : [])),
+      parallel: 4,
+      list: async (prefix, after) =>
+        pageOf(
+          files.entries().map(([name, { length }]) => [name, length] as const),
+          prefix,
+          after,
+        ),
       async put(name, { bytes }) {
         files.set(name, concat(...(await Array.fromAsync(bytes))));
         accessed?.({ action: 'write', name });

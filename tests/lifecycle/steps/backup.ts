@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BackupFiles, BackupStatus } from '@holdfast/api/backup';
+import type { GivenSettings } from '@holdfast/core/backup/settings';
+import { writeMonth } from '../../../server/src/backup/testing/month.ts';
+import { startBucket } from '../../../tools/cluster/bucket.ts';
 import { DR } from '../../../tools/cluster/builder.ts';
 import type { Deployment } from '../deployment.ts';
 import type { Server } from '../server.ts';
@@ -15,7 +18,7 @@ export const backup: Step = {
     const server = random.pick(deployment.primary.servers);
     const command = (...words: readonly string[]) =>
       server.command('operator', 'dr', 'backup', ...words, 'main');
-    const destination = destinationOf(deployment);
+    const destination = await destinationOf(deployment);
     await scheduleBackups(deployment, server);
     await command('run', `-full=${random.chance(0.3)}`);
     if (random.chance(0.3)) await command('verify');
@@ -26,23 +29,33 @@ export const backup: Step = {
 };
 
 export async function scheduleBackups(deployment: Deployment, server: Server): Promise<void> {
-  const destination = destinationOf(deployment);
+  const destination = await destinationOf(deployment);
   // A restore may have gone back to before the schedule.
   if ((await server.insist('GET', `${DR}/backup/config/main`)).status !== 200) {
-    mkdirSync(destination.path_prefix, { recursive: true });
-    await server.must('POST', `${DR}/backup/config/main`, { ...destination, retain: 100 });
+    // In a bucket, the steps that follow meet merges.
+    const schedule = { retain: 100, ...(deployment.shape.bucket && { increment_interval: '1s' }) };
+    await server.must('POST', `${DR}/backup/config/main`, { ...destination, ...schedule });
   }
 }
 
-export function destinationOf({ folder, production }: Deployment): {
-  storage_type: string;
-  path_prefix: string;
-} {
-  return { storage_type: 'local', path_prefix: production?.backupDirectory ?? join(folder, 'backups') };
+export function destinationOf(deployment: Deployment): Promise<GivenSettings> {
+  deployment.destination ??= createDestination(deployment);
+  return deployment.destination;
+}
+
+async function createDestination({ world, shape, folder, production }: Deployment): Promise<GivenSettings> {
+  if (shape.bucket) {
+    const { settings, upload } = await startBucket(world, shape.bucket);
+    await upload((await writeMonth(world, { days: 30, everyMinutes: 120, secrets: 10, settings })).files);
+    return settings;
+  }
+  const path_prefix = production?.backupDirectory ?? join(folder, 'backups');
+  mkdirSync(path_prefix, { recursive: true });
+  return { storage_type: 'local', path_prefix };
 }
 
 /**
- * All nodes share the directory and no file expires, so the window begins with the first backup, whatever steps came since.
+ * All nodes share the destination and no file expires, so the window begins with the first backup, whatever steps came since.
  * It may have a gap: a secondary that is promoted right after its sync lacks the WAL that continues the files.
  */
 async function checkWindow(server: Server, files: BackupFiles['files']): Promise<void> {

@@ -15,7 +15,7 @@ export const restoreBackup: Step = {
     const server = random.pick(primary.servers);
     const keepsKeys = random.chance(0.5);
     const body = {
-      ...destinationOf(deployment),
+      ...(await destinationOf(deployment)),
       file: backup.file,
       [keepsKeys ? 'keep_keys' : 'force']: backup.keys !== primary.keys,
     };

@@ -145,7 +145,7 @@ test('external services that misbehave', { concurrency: true }, async (t) => {
           aws_access_key_id: 'a',
           aws_secret_access_key: 's',
         };
-        return new Bucket(mergeSettings(DEFAULTS, { ...given, aws_s3_endpoint }), NEVER).list('');
+        return new Bucket(mergeSettings(DEFAULTS, { ...given, aws_s3_endpoint }), NEVER).list('', '');
       },
       gives: [{ name: 'a', bytes: 1 }],
       throttle: { status: 503, body: '<Error><Code>SlowDown</Code></Error>' },

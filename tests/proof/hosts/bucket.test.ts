@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { CreateBucketCommand, PutObjectLockConfigurationCommand } from '@aws-sdk/client-s3';
+import { listAll } from '@holdfast/core/backup/listing';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
 import { Bucket } from '@holdfast/server/backup/s3/bucket';
 import { s3Client } from '@holdfast/server/backup/s3/client';
-import { PART_BYTES } from '@holdfast/server/backup/s3/transport';
+import { PART_BYTES } from '@holdfast/server/outside/aws/transport';
 import { withVariables } from '@holdfast/server/outside/testing/proxies';
 import { type Site, startPair, startSite } from '../../../tools/cluster/builder.ts';
 import { writeTlsFiles } from '../../../tools/cluster/certificates.ts';
@@ -73,11 +74,11 @@ test('a bucket takes a file in parts and lists in pages, below any prefix', asyn
   const large = randomBytes(2 * PART_BYTES + 5);
   await bucket.put('large', { length: large.length, bytes: [large.subarray(0, 7), large.subarray(7)] });
   const file = { name: 'large', bytes: large.length };
-  assert.deepEqual(await bucket.list('l'), [file]);
+  assert.deepEqual(await listAll(bucket, 'l'), [file]);
   assert.ok((await buffer(bucket.get(file))).equals(large));
   await bucket.delete('large');
-  for (let n = 0; n < 260; n++) await bucket.put(`small-${n}`, { length: 1, bytes: [Uint8Array.of(1)] });
-  assert.equal(new Set((await bucket.list('')).map(({ name }) => name)).size, 260);
+  for (let n = 0; n < 1010; n++) await bucket.put(`small-${n}`, { length: 1, bytes: [Uint8Array.of(1)] });
+  assert.equal(new Set((await listAll(bucket, '')).map(({ name }) => name)).size, 1010);
 });
 
 test("a bucket with Object Lock takes files, with stored keys and with the server's own", async (t) => {
@@ -96,7 +97,7 @@ test("a bucket with Object Lock takes files, with stored keys and with the serve
       assert.ok((await buffer(bucket.get({ name: 'file', bytes: content.length }))).equals(content));
     }
     await bucket.delete('file');
-    assert.deepEqual(await bucket.list(''), []);
+    assert.deepEqual(await listAll(bucket, ''), []);
   }
 });
 
@@ -139,7 +140,7 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
   await a.node.stop('SIGKILL');
   await b.promote(token);
   await b.put('app', 'second');
-  const [time, { merkle_root }] = [new Date().toISOString(), await b.drStatus()];
+  const time = new Date().toISOString();
   assert.match(await dr(b, ['backup', 'status']), /Last restore test +\d{4}/);
   await b.put('app', 'mistake');
   const id = (await b.must('POST', 'sys/replication/dr/backup/load', { time })).data.snapshot_id;
@@ -167,7 +168,7 @@ test('a pair runs a drill, fails over and is lost; the bucket restores a chosen 
       AUTHORITY,
     ]),
   );
-  assert.deepEqual([restored.root.slice(0, merkle_root.length), restored.sealed], [merkle_root, true]);
+  assert.deepEqual([restored.sealed, restored.awaits_keys], [true, true]);
   await c.unseal(a.keys);
   c.rootToken = a.rootToken;
   assert.equal(await c.get('app'), 'second');

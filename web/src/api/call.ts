@@ -103,6 +103,8 @@ async function exchange<T>(
   const timeout = options.patient ? undefined : AbortSignal.timeout(RESPONSE_MS_MAX);
   const headers: Record<string, string> = { 'X-Vault-Request': 'true' };
   if (request.body !== undefined) headers['Content-Type'] = request.contentType;
+  // The server's interim responses keep the connection open at a load balancer.
+  if (options.patient) headers['Prefer'] = 'processing';
   if (token) headers['X-Vault-Token'] = token;
   const namespace = namespaceHeader(options.namespace ?? namespaceStore.get());
   // A header cannot hold every character. Encoding leaves valid namespace names unchanged.

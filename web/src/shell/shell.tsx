@@ -191,7 +191,7 @@ function Banners() {
         </Notice>
       )}
       {seal?.restore?.state === 'failed' && path !== '/storage/raft/restore' && (
-        <Notice tone="warning" title="The restore of a Vault or OpenBao snapshot did not complete.">
+        <Notice tone="warning" title="A restore did not complete.">
           <p>
             The former data, keys and tokens apply. <Link href="/storage/raft/restore">Show the cause</Link>
           </p>

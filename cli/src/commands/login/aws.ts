@@ -80,8 +80,8 @@ async function keysOf({ call, config }: LoginRequest) {
     const sessionToken = env['AWS_SESSION_TOKEN'] ?? '';
     return { accessKeyId: env['AWS_ACCESS_KEY'], secretAccessKey: env['AWS_SECRET_KEY'], sessionToken };
   }
-  const { defaultCredentials } = await import('@holdfast/server/backup/s3/credentials');
-  const found = await defaultCredentials().catch((error: unknown) => {
+  const { ownCredentials } = await import('@holdfast/server/outside/aws/credentials');
+  const found = await ownCredentials.get().catch((error: unknown) => {
     throw new RequestError(`no AWS credentials found: ${messageOf(error)}`);
   });
   return { ...found, sessionToken: found.sessionToken ?? '' };

@@ -86,6 +86,7 @@ export async function loadBackup(
         'Loading needs sudo in the root namespace. Ask an operator to load this time, and pass its ID in -snapshot-id.',
       ),
     ));
+  for (const warning of begun.warnings ?? []) call.terminal.warn(warning);
   const ready = () => whenReady(call, root, begun);
   if (found !== undefined) return { status: await ready(), isNew: false };
   const cancel = () => unload(call, client, begun.snapshot_id, { force: 'true' });

@@ -20,7 +20,7 @@ import { readState } from '../../storage/archive/read.ts';
 import { countBytes, entriesIn, writeState } from '../../storage/archive/write.ts';
 import type { BarrierControl } from '../../storage/barrier/barrier.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
-import { archiveOf } from '../archive-of.ts';
+import { stateOptions } from '../archive-of.ts';
 import {
   type BackupDeps,
   type CopyRequest,
@@ -231,12 +231,13 @@ export class Drill {
   async #copyInto(ledger: Ledger): Promise<void> {
     const { env, barrier } = this.#deps;
     const throttle = backupThrottle(env, barrier.ledger, this.#scope.signal);
-    const { state } = archiveOf(this.#deps, (fields) => writeState(barrier.ledger, fields), {
+    const options = stateOptions(this.#deps, {
       paged: (fraction, workMs) => {
         this.progress = fraction;
         return throttle.pause(workMs * env.budget.cpuFactor);
       },
     });
+    const state = writeState(barrier.ledger, options);
     const { head, own } = await readState(ledger, (message) => env.crypto.sha256(message), state);
     await putOwn(ledger, own);
     Object.assign(this.#stats, { index: head.index, root: head.root, entries: entriesIn(ledger) });

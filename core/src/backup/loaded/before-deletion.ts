@@ -21,21 +21,39 @@ import {
 import { eachDescendant } from '../../model/namespaces/registry.ts';
 import { inNamespace } from '../../storage/barrier/namespace-view.ts';
 import type { Write } from '../../storage/engine/engine.ts';
+import type { LogRecord, Position } from '../../storage/ledger/ledger.ts';
 import { decodeRecord } from '../../storage/ledger/wal/record.ts';
 import type { Catalog, RestorePlan } from '../catalog.ts';
 import type { BackupDeps } from '../deps.ts';
-import { type BackupFile, indexOf, type Point } from '../file-name.ts';
+import { Fetcher } from '../fetch.ts';
+import { type BackupFile, indexOf, type Point, pointOf } from '../file-name.ts';
 import { parseMoment } from '../moment.ts';
 import { catalogOf, type LoadRequest, ownHistory, type Source } from '../source.ts';
 import { readIncrementalBackup } from '../wal-since.ts';
 
 /** Whether these are the writes of the WAL entry that is being searched for. */
-export type EntryTest = (writes: readonly Write[]) => boolean;
+type EntryTest = (writes: readonly Write[]) => boolean;
 
 export type LoadPlan = RestorePlan & {
   /** The load ends before the WAL entry of this deletion, which is in the last file. */
   readonly deletion?: { readonly id: string; readonly isEntry: EntryTest };
 };
+
+/** Whether a WAL entry is the first that a plan leaves out, whatever its time. */
+export type EndTest = (record: Pick<LogRecord, 'index' | 'ops'>) => boolean;
+
+export function endOf({ deletion, until }: LoadPlan): EndTest {
+  return ({ index, ops }) => (until === undefined ? deletion?.isEntry(ops) === true : index > indexOf(until));
+}
+
+/** Throws Refusal 400 unless the plan has stopped where it should. `last` is the end of its last file. */
+export function mustHaveEnded({ deletion, until }: LoadPlan, reached: Position, last: Position): void {
+  if (deletion !== undefined && reached.index === last.index) throw badRequest(NOT_BACKED_UP);
+  if (until !== undefined && pointOf(reached) !== until)
+    throw badRequest(
+      'the destination contains no backup file with this name, and no merged file has its WAL entries',
+    );
+}
 
 type IncrementalFile = BackupFile & { readonly from: Point };
 type DeletionMatch = {
@@ -103,11 +121,8 @@ export async function planBefore(
   if (first === undefined) return undefined;
   const { deleted, file } = first;
   // A full backup at the end of the file would be faster to load, but already contains the deletion.
-  const start = catalog.planTo({ to: file.from, time: file.time });
   return {
-    ...start,
-    incrementals: [...start.incrementals, file],
-    bytes: start.bytes + file.bytes,
+    ...catalog.planThrough(file),
     restoredTo: existedAt(deleted),
     deletion: { id: deletionId(deleted), isEntry: entryTest(deps, deleted) },
   };
@@ -146,9 +161,10 @@ async function search(
   const isEntry = entryTest(deps, deleted);
   let found: DeletionMatch | undefined;
   let unreadable: DeletionMatch | undefined;
+  using fetcher = new Fetcher(deps, destination, []);
   for (const file of files) {
     try {
-      await readIncrementalBackup(deps, destination, file, async (records) => {
+      await readIncrementalBackup(deps, fetcher, file, async (records) => {
         for (const { index, bytes } of records)
           if (found === undefined && isEntry(decodeRecord(bytes).ops)) found = { deleted, file, index };
         await pace();

@@ -4,20 +4,20 @@
  * backup's entries, plus an overlay with the later changes.
  */
 
-import { AssertionError, assert } from '../../base/assert.ts';
+import { assert } from '../../base/assert.ts';
 import { Throttle, TIME_SHARES } from '../../base/budget.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Signal } from '../../base/env.ts';
 import { type Pace, paceOf, UNPACED } from '../../base/pace.ts';
-import { partial } from '../../base/partial.ts';
 import { isFarFuture } from '../../base/steady-clock.ts';
 import { BEGIN_NAME, INCREMENTAL_NAME, type StateSink } from '../../storage/archive/archive.ts';
 import { readMessages, type StateRead } from '../../storage/archive/read.ts';
 import type { Write } from '../../storage/engine/engine.ts';
 import type { Position } from '../../storage/ledger/ledger.ts';
-import { Divergence, type Head, type Ledger, type LedgerTransaction } from '../../storage/ledger/ledger.ts';
+import { Divergence, type Head, type Ledger } from '../../storage/ledger/ledger.ts';
+import { readOnlyLedger } from '../../storage/ledger/read-only.ts';
 import { decodeRecord } from '../../storage/ledger/wal/record.ts';
-import type { EntryTest } from './before-deletion.ts';
+import type { EndTest } from './before-deletion.ts';
 import type { Rows } from './rows.ts';
 
 /** About how fast a slow core loads a backup. `npm run bench -- recover` shows the effect on clients. */
@@ -49,10 +49,14 @@ export class SnapshotLoader {
     this.#signal = signal;
     this.#pace = paceOf(env);
     this.#throttle = new Throttle(env, TIME_SHARES.snapshotLoad);
-    this.ledger = ledgerOver(rows, () => {
+    const head = () => {
       assert(this.#head !== undefined, 'the full backup has been read');
       return this.#head;
-    });
+    };
+    this.ledger = readOnlyLedger(
+      { get: (key) => rows.get(key), range: (range) => rows.range(range) },
+      { head },
+    );
   }
 
   /** Reads a full backup. Its WAL entries override its storage entries, wherever they are in the file (storage/archive/write.ts). */
@@ -85,7 +89,7 @@ export class SnapshotLoader {
    * Returns the sink for incremental backups. It applies the WAL entries up to `moment`, and before the one that `isEnd`
    * recognizes. As in a restore, entries dated after `storedAt`, the time of the last file, are applied if a later one is.
    */
-  incrementals(moment: number, storedAt: number, isEnd: EntryTest = () => false): StateSink {
+  incrementals(moment: number, storedAt: number, isEnd: EndTest = () => false): StateSink {
     const postdated: (readonly Write[])[] = [];
     let isPast = false;
     let last: string | undefined;
@@ -101,7 +105,7 @@ export class SnapshotLoader {
           const { epoch, index, time, previousHash, ops } = decodeRecord(bytes);
           mustFollow(previousHash);
           last = hash;
-          isPast ||= (time > moment && !isFarFuture(time, storedAt)) || isEnd(ops);
+          isPast ||= (time > moment && !isFarFuture(time, storedAt)) || isEnd({ index, ops });
           if (isPast) continue;
           postdated.push(ops);
           if (time > moment) continue;
@@ -133,27 +137,4 @@ export class SnapshotLoader {
     const ms = this.#throttle.pauseMs(bytes / BYTES_PER_MS);
     await (ms > 0 ? this.#env.timers.sleep(ms, this.#signal) : pace());
   }
-}
-
-/** A ledger that only reads `rows`. They never change, so no read conflicts. */
-function ledgerOver(rows: Rows, head: () => Head): Ledger {
-  const missing = (name: string): never => {
-    throw new AssertionError(`a loaded snapshot can only be read, and has no "${name}"`);
-  };
-  const never = () => () => undefined;
-  const reading = partial<LedgerTransaction>(
-    {
-      get: (key) => rows.get(key),
-      range: (range) => rows.range(range),
-      observe: () => undefined,
-      unchanged: () => true,
-      observeAll: () => undefined,
-      allUnchanged: () => true,
-    },
-    missing,
-  );
-  return partial<Ledger>(
-    { head, begin: () => reading, validate: async () => undefined, onChange: never, onReplace: never },
-    missing,
-  );
 }

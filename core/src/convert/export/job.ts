@@ -27,15 +27,17 @@ import { createScope } from '../../base/scope.ts';
 import type { ExportRequest, ExportSteps } from '../../requests/kernel/exports.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
 import { countBytes } from '../../storage/archive/write.ts';
-import { ScratchRows } from '../run/output/scratch-rows.ts';
 import type { ExportDeps } from './deps.ts';
 import { Hold } from './hold.ts';
 import { NO_OUTPUT, type Output, ScratchOutput } from './output.ts';
 import { Quorum } from './quorum.ts';
 import { runExport } from './run.ts';
+import { SortedRows } from './sorted-rows.ts';
 import { type OpenTarget, openTarget } from './target.ts';
 import { TEXT } from './texts.ts';
 
+/** The free disk that an export needs, as a multiple of the data: for its rows, and for the snapshot. */
+const SPACE_FACTOR = 3;
 /** How long key holders and the operator may take until the start, ms. */
 const PREPARED_MS_MAX = 3_600_000;
 const WATCH_MS = 1000;
@@ -162,8 +164,11 @@ export class ExportJob implements ExportSteps {
       this.#read(async () => {
         const { core, edge } = this.#deps;
         const bytes = await countBytes(core.barrier.ledger, paceOf(core.env), this.#scope.signal);
-        const scratch = this.#cleanup.adopt(await edge.scratch(bytes, 'rows'), (it) => it.discard());
-        const rows = new ScratchRows(scratch.engine, await scratch.engine.acquire());
+        // Test the free space before writes stop.
+        await (await edge.scratchFile(SPACE_FACTOR * bytes)).discard();
+        const createFile = async (size: number) =>
+          this.#cleanup.adopt(await edge.scratchFile(size), (it) => it.discard());
+        const rows = new SortedRows(createFile, paceOf(core.env));
         this.#output = new ScratchOutput(rows, this.#target.keyring, core.env.entropy);
         await this.#hold.begin();
         return this.#output;
@@ -179,8 +184,7 @@ export class ExportJob implements ExportSteps {
     return {
       isForeign: true,
       state: this.#snapshotState(),
-      // The target keeps its own Raft configuration.
-      summary: () => ({ index, term, nodeId: 'holdfast', nodeAddress: '' }),
+      summary: () => ({ index, term }),
       seal: (sums) => {
         // Once the export has ended, the target's key is wiped.
         this.#mustBe('ready');

@@ -1,5 +1,5 @@
 /**
- * Collects the entries of an export in scratch storage. Each value is first encrypted under the keyring of the target, the Vault
+ * Collects the entries of an export in scratch files. Each value is first encrypted under the keyring of the target, the Vault
  * or OpenBao server that receives the export. A part is a piece of an entry that several exporters append to.
  */
 import { assert } from '../../base/assert.ts';
@@ -8,10 +8,9 @@ import type { Entropy } from '../../base/env.ts';
 import { foldersAbove } from '../../base/folders.ts';
 import type { Pace } from '../../base/pace.ts';
 import { encodeMessages, type Message } from '../../storage/archive/message.ts';
-import type { Write } from '../../storage/engine/engine.ts';
 import { compareKeys } from '../../storage/engine/key-order.ts';
-import { rowsBelow, type ScratchRows } from '../run/output/scratch-rows.ts';
 import type { Keyring } from '../source/keyring.ts';
+import type { SortedRows } from './sorted-rows.ts';
 
 export type TargetWrite = { readonly key: string; readonly value: Bytes; readonly isPart?: true };
 
@@ -32,13 +31,13 @@ const SERIAL_DIGITS = 12;
 const JOINED_MAX = 4096;
 
 export class ScratchOutput implements Output {
-  readonly #rows: ScratchRows;
+  readonly #rows: SortedRows;
   readonly #keyring: Keyring;
   readonly #entropy: Entropy;
   readonly #dropped = new Set<string>();
   #parts = 0;
 
-  constructor(rows: ScratchRows, keyring: Keyring, entropy: Entropy) {
+  constructor(rows: SortedRows, keyring: Keyring, entropy: Entropy) {
     this.#rows = rows;
     this.#keyring = keyring;
     this.#entropy = entropy;
@@ -56,18 +55,20 @@ export class ScratchOutput implements Output {
   async joinParts(pace: Pace): Promise<void> {
     let [key, parts]: [string, Bytes[]] = ['', []];
     const store = () => this.write(parts.length > 0 ? [{ key, value: concat(...parts.splice(0)) }] : []);
-    for await (const page of this.#rows.pages(rowsBelow(PARTS))) {
+    await this.#rows.flush();
+    for (const page of this.#rows.pages(PARTS)) {
       for (const row of page) {
-        const next = row.key.slice(PARTS.length, -SERIAL_DIGITS - 1);
+        const next = row.name.slice(PARTS.length, -SERIAL_DIGITS - 1);
         if (next !== key) await store();
         key = next;
         const part = this.#keyring.decrypt(key, row.value);
-        assert(part !== undefined, 'the scratch storage returns what was written');
+        assert(part !== undefined, 'a scratch file returns what was written');
         if (parts.push(part) === JOINED_MAX) parts = [concat(...parts)];
       }
       await pace();
     }
     await store();
+    await this.#rows.flush();
   }
 
   /**
@@ -76,9 +77,9 @@ export class ScratchOutput implements Output {
    */
   async *state(initial: Iterable<Message>, pace: Pace): AsyncGenerator<Bytes> {
     const own = [...initial].reverse();
-    for await (const page of this.#rows.pages(rowsBelow(ENTRIES))) {
+    for (const page of this.#rows.pages(ENTRIES)) {
       const piece: Message[] = [];
-      for (const { key, value } of page) {
+      for (const { name: key, value } of page) {
         const name = key.slice(ENTRIES.length);
         if (this.#isDropped(name)) continue;
         for (
@@ -101,9 +102,9 @@ export class ScratchOutput implements Output {
     return this.#dropped.size > 0 && foldersAbove(key).some((folder) => this.#dropped.has(folder));
   }
 
-  #rowOf({ key, value, isPart }: TargetWrite): Write {
+  #rowOf({ key, value, isPart }: TargetWrite): Message {
     return {
-      key: isPart ? `${PARTS}${key}\0${String(this.#parts++).padStart(SERIAL_DIGITS, '0')}` : ENTRIES + key,
+      name: isPart ? `${PARTS}${key}\0${String(this.#parts++).padStart(SERIAL_DIGITS, '0')}` : ENTRIES + key,
       value: this.#keyring.encrypt(this.#entropy, key, value),
     };
   }

@@ -1,11 +1,11 @@
 /**
- * The state of one restore of a Vault or OpenBao snapshot, or of its dry run, between the requests that drive it and the task
- * that does its work (`start.ts`). The task belongs to no request, so no client's timeout ends it.
+ * The state of one restore that needs key shares, or of its dry run, between the requests that drive it and the task that does
+ * its work (`start.ts`, `locked.ts`). The task belongs to no request, so no client's timeout ends it.
  *
  *   receiving → (awaiting-keys →) converting → (installing →) completed, or failed from any state
  */
 import type { ConversionReport } from '@holdfast/api/conversion-report';
-import type { ConversionState, ConversionStatus } from '@holdfast/api/conversion-status';
+import type { ConversionState, ConversionStatus, RequiredKeys } from '@holdfast/api/conversion-status';
 import { messageOf } from '@holdfast/api/values';
 import type { Bytes } from '../../base/bytes.ts';
 import type { Env, Log, Signal } from '../../base/env.ts';
@@ -16,14 +16,26 @@ import { createScope, orAborted, withDeadline } from '../../base/scope.ts';
 import { NoFreeSpace } from '../../storage/engine/engine.ts';
 import type { RestoreMarker } from '../../storage/seal/restore-marker.ts';
 import { checkShareLength } from '../../storage/seal/share-text.ts';
-import type { SourceKeys } from './source-keys.ts';
-import { blockerLines, TEXT } from './texts.ts';
+import { blockerLines, type JobTexts, TEXT } from './texts.ts';
 
 /** A cause of failure that names no path, so that anybody may read it. */
 export class Stopped extends Error {}
 
 /** A failure after which the converted data may or may not have replaced the former data. */
 export class Uncertain extends Error {}
+
+export type ShareCounts = { readonly shares: number; readonly threshold: number };
+
+/** Collects the keys of a snapshot. */
+export interface KeyCollector {
+  /** Returns the keys that are needed next, or undefined if everything is open. */
+  wanted(): RequiredKeys | undefined;
+  /** Submits a share, one call at a time. After `wrong`, the same keys are needed from the start. */
+  submit(share: Bytes, wanted: RequiredKeys): Promise<'counted' | 'wrong' | 'opened'>;
+  reset(): void;
+  /** Resolves if a key service opens the snapshot before the shares do. */
+  opensByItself?(signal: Signal): Promise<void>;
+}
 
 export type Failure = {
   readonly status: ConversionStatus;
@@ -35,7 +47,7 @@ type State =
   | { readonly kind: 'receiving' | 'converting' | 'installing' | 'completed' }
   | {
       readonly kind: 'awaiting-keys';
-      readonly keys: SourceKeys;
+      readonly keys: KeyCollector;
       readonly opened: PromiseWithResolvers<void>;
       readonly changed: () => Promise<void>;
     }
@@ -53,18 +65,22 @@ export class Job {
   readonly isDryRun: boolean;
   readonly log: Log;
   report: ConversionReport | undefined;
+  /** What the key holder who completes the quorum must know about the restored data. */
+  warnings: readonly string[] = [];
   readonly #env: Env;
+  readonly #texts: JobTexts;
   readonly #scope = createScope();
   readonly #submissions = new Mutex();
   readonly #begun = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<void>();
   #state: State = { kind: 'receiving' };
   /** The share counts of the source's own seal. Undefined until the snapshot is accepted. */
-  #seal: { readonly shares: number; readonly threshold: number } | undefined;
+  #seal: ShareCounts | undefined;
   #percent = 0;
   #stopped: Stopped | undefined;
 
-  constructor(env: Env, isDryRun: boolean) {
+  constructor(env: Env, isDryRun: boolean, texts: JobTexts = TEXT) {
+    this.#texts = texts;
     this.id = uuid(env.entropy);
     this.isDryRun = isDryRun;
     this.log = env.log.named(isDryRun ? 'restore.dry-run' : 'restore');
@@ -81,10 +97,10 @@ export class Job {
     const state = this.#state;
     if (state.kind === 'failed') return state.status;
     const keys = state.kind === 'awaiting-keys' ? state.keys.wanted() : undefined;
-    if (keys !== undefined) return { ...this.#statusIn('awaiting-keys', TEXT.awaiting(keys)), keys };
+    if (keys !== undefined) return { ...this.#statusIn('awaiting-keys', this.#texts.awaiting(keys)), keys };
     if (state.kind === 'completed') return this.completion();
-    if (state.kind === 'installing') return this.#statusIn('installing', TEXT.installing);
-    return this.#statusIn('converting', TEXT.converting(this.#percent));
+    if (state.kind === 'installing') return this.#statusIn('installing', this.#texts.installing);
+    return this.#statusIn('converting', this.#texts.converting(this.#percent));
   }
 
   /** Returns the status as it is stored for the other nodes to report. It names no paths, because they show it without a token. */
@@ -93,7 +109,7 @@ export class Job {
     const { id, state, message, percent, keys } = this.status();
     const { shares = 0, threshold = 0, progress = 0 } = { ...this.#seal, ...keys };
     const numbers = { shares, threshold, progress };
-    const text = keys === undefined ? message : TEXT.awaiting({ kind: keys.kind, ...numbers });
+    const text = keys === undefined ? message : this.#texts.awaiting({ kind: keys.kind, ...numbers });
     return { id, state, message: text, percent, time: this.#env.clock.now(), keys: numbers };
   }
 
@@ -113,7 +129,7 @@ export class Job {
     if (!(await this.#submissions.run(() => this.#count(share)))) return [];
     await this.#awaitEnd();
     const { keys, message } = this.status();
-    return keys === undefined ? [] : [message];
+    return keys === undefined ? this.warnings : [message];
   }
 
   async cancel(): Promise<void> {
@@ -153,23 +169,26 @@ export class Job {
    * share counts, and `changed` after each.
    */
   async collect(
-    seal: { readonly shares: number; readonly threshold: number },
-    keys: SourceKeys,
+    seal: ShareCounts,
+    keys: KeyCollector,
     { begin, changed }: { begin(): Promise<void>; changed(): Promise<void> },
   ): Promise<void> {
     this.#throwIfStopped();
     const opened = Promise.withResolvers<void>();
-    this.#seal = seal;
+    const waiting = createScope(this.signal);
+    this.#seal = { shares: seal.shares, threshold: seal.threshold };
     this.#state = { kind: 'awaiting-keys', keys, opened, changed };
     try {
       await this.#submissions.run(begin);
       this.log.write('info', this.status().message);
       this.#begun.resolve();
       if (keys.wanted() === undefined) return;
+      waiting.run(async (signal) => keys.opensByItself?.(signal).then(opened.resolve), opened.reject);
       await withDeadline(this.#env.timers, KEYS_MS_MAX, TEXT.expired, () =>
         orAborted(opened.promise, this.signal),
       );
     } finally {
+      await waiting.end();
       // No submission may use the keys after the task has wiped them.
       await this.#submissions.run(async () => {
         this.#state = { kind: 'converting' };
@@ -182,7 +201,7 @@ export class Job {
     const before = this.#percent;
     this.#percent = Math.max(before, Math.floor(percent));
     if (Math.floor(this.#percent / LOGGED_PERCENT) > Math.floor(before / LOGGED_PERCENT))
-      this.log.write('info', TEXT.converting(this.#percent));
+      this.log.write('info', this.#texts.converting(this.#percent));
   }
 
   /** Marks the start of the installation, after which the job cannot be stopped. */
@@ -195,7 +214,7 @@ export class Job {
   /** Returns the status that the job has after a success. */
   completion(): ConversionStatus {
     const tried = this.report?.blockers.length ? TEXT.dryRunBlocked : TEXT.dryRunDone;
-    return { ...this.#statusIn('completed', this.isDryRun ? tried : TEXT.restored), percent: 100 };
+    return { ...this.#statusIn('completed', this.isDryRun ? tried : this.#texts.restored), percent: 100 };
   }
 
   /** Describes a failure three times: as a status, as a public notice without paths, and as the refusal for a waiting request. */
@@ -222,7 +241,7 @@ export class Job {
     const wanted = state.kind === 'awaiting-keys' ? state.keys.wanted() : undefined;
     if (state.kind !== 'awaiting-keys' || wanted === undefined || this.signal.aborted) return false;
     const { keys, opened, changed } = state;
-    let result: Awaited<ReturnType<SourceKeys['submit']>> = 'counted';
+    let result: Awaited<ReturnType<KeyCollector['submit']>> = 'counted';
     try {
       if (share === 'reset') keys.reset();
       else result = await keys.submit(share, wanted);
@@ -237,7 +256,7 @@ export class Job {
     if (result === 'opened') this.log.write('info', this.status().message);
     if (result !== 'wrong') return result === 'opened';
     this.log.write('warn', 'at least one of the submitted key shares is wrong');
-    throw badRequest(TEXT.wrongKeys(wanted));
+    throw badRequest(this.#texts.wrongKeys(wanted));
   }
 
   async #awaitEnd(): Promise<void> {

@@ -14,6 +14,7 @@ import { UncheckedShares } from '../../storage/seal/unchecked-shares.ts';
 import { NotOpened, openSource } from '../source/open.ts';
 import type { OpenSource } from '../source/open-source.ts';
 import type { SourceSnapshot } from '../source/snapshot.ts';
+import type { KeyCollector } from './job.ts';
 import { TEXT } from './texts.ts';
 
 export type SourceKeysDeps = {
@@ -24,7 +25,7 @@ export type SourceKeysDeps = {
   readonly signal: Signal;
 };
 
-export class SourceKeys {
+export class SourceKeys implements KeyCollector {
   readonly #deps: SourceKeysDeps;
   readonly #collected: UncheckedShares;
   #source: OpenSource | undefined;
@@ -47,7 +48,6 @@ export class SourceKeys {
       throw badRequest(TEXT.noRecoveryKeys);
   }
 
-  /** Returns the keys that are needed next, or undefined if everything is open. */
   wanted(): RequiredKeys | undefined {
     const { snapshot, wrappers, isExcluded } = this.#deps;
     const progress = this.#collected.progress();
@@ -68,7 +68,6 @@ export class SourceKeys {
     );
   }
 
-  /** Submits a share, one call at a time. After `wrong`, the same keys are needed from the start. */
   async submit(share: Bytes, { kind, threshold }: RequiredKeys): Promise<'counted' | 'wrong' | 'opened'> {
     const offer = this.#collected.offer(share, threshold);
     if (offer.kind !== 'complete') return 'counted';

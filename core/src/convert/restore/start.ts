@@ -15,10 +15,10 @@ import type { Conversion } from '../run/conversion.ts';
 import { Exclusions } from '../run/exclusions.ts';
 import { openConversion } from '../run/open.ts';
 import { receiveSnapshot } from '../source/snapshot.ts';
+import { CONVERTED_PERCENT, restoreConverted } from './converted.ts';
 import type { JobDeps } from './deps.ts';
 import { Job } from './job.ts';
 import { mustHaveNoOlderNode } from './older-nodes.ts';
-import { CONVERTED_PERCENT, Replacement } from './replacement.ts';
 import { SourceKeys } from './source-keys.ts';
 import { pathsOf, TEXT } from './texts.ts';
 
@@ -122,7 +122,7 @@ async function work(
     await convert(100);
     return;
   }
-  await new Replacement(deps, job).run({
+  await restoreConverted(deps, job, {
     replacesOriginal,
     order,
     snapshot,

@@ -1,8 +1,9 @@
 /**
  * The interface through which handlers restore a Vault or OpenBao snapshot, converting it to Holdfast's format, or try that in a
- * dry run. `node/conversions.ts` implements it.
+ * dry run. The restore of another Holdfast cluster's files waits for its key shares in the same way. `node/conversions.ts` implements it.
  */
 import type { ConversionStatus } from '@holdfast/api/conversion-status';
+import type { LockedRestore } from '../../backup/unlock.ts';
 import type { Bytes } from '../../base/bytes.ts';
 import type { RestoreOrder } from '../../replication/dr/restore-notes.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
@@ -24,7 +25,7 @@ export interface ConversionControl {
    * Starts a restore or dry run. Resolves when key shares are needed, at the end, or after a bounded wait. Rejects if it has
    * failed by then.
    */
-  start(request: ConversionRequest): Promise<ConversionStatus>;
+  start(request: ConversionRequest | LockedRestore): Promise<ConversionStatus>;
   /** Submits a key share for the dry run `id`, and waits as `start` does. */
   submit(id: string, share: Bytes): Promise<ConversionStatus>;
   /** Returns the full status. Show it only to a caller with a token. */

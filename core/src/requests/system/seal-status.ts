@@ -26,7 +26,7 @@ export function sealStatusJson(core: Core, status: SealStatus): Json {
   };
 }
 
-/** The fields about the restore of a Vault or OpenBao snapshot. Vault's CLI prints `warnings`. */
+/** The fields about a restore that needs key shares. Vault's CLI prints `warnings`. */
 function restoreFields({ conversions }: Core): Json {
   const marker = conversions?.marker();
   if (marker === undefined) return {};

@@ -25,7 +25,7 @@ const update: SystemHandler<typeof sysUnseal> = async ({ core, fields }) => {
 export const unsealRoute = systemRoute(sysUnseal, { update });
 
 /**
- * Submits a key share. If the restore of a Vault or OpenBao snapshot is waiting for shares, it gets the share; otherwise `toSeal`
+ * Submits a key share. If a restore is waiting for shares, it gets the share; otherwise `toSeal`
  * runs.
  */
 async function submit(

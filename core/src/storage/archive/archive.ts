@@ -14,9 +14,8 @@ export type ArchiveSummary = {
   /** The snapshot holds the state after the WAL entry with this index, in the epoch with this counter. */
   readonly index: number;
   readonly term: number;
-  /** The node that took it, as `sys/storage/raft/configuration` names it. */
-  readonly nodeId: string;
-  readonly nodeAddress: string;
+  /** What unlocks the state of a Holdfast snapshot, as JSON (`backup/lock.ts`). */
+  readonly lock?: object;
 };
 
 /** A snapshot that is being written. */
@@ -51,6 +50,10 @@ export interface ArchiveFile {
    * snapshot.
    */
   foreign?(): Promise<ForeignArchive | undefined>;
+  /** The `lock` of its summary, which `read` verifies later. Undefined or absent if the state is not encrypted as a whole. */
+  lock?(): Promise<unknown>;
+  /** Releases a file that will not be read. */
+  close?(): void;
   /**
    * Streams the state to `take`, then verifies the rest of the file. Throws Refusal 400 with the cause if the file is truncated,
    * modified or not a snapshot; the result of `take` must then be discarded.

@@ -7,8 +7,8 @@
 
 import type { Bytes } from '../../base/bytes.ts';
 import { isFarFuture } from '../../base/steady-clock.ts';
-import type { Key, Write } from '../engine/engine.ts';
-import { Divergence, type EncodedRecord, type Head, type Ledger } from '../ledger/ledger.ts';
+import type { Key } from '../engine/engine.ts';
+import { Divergence, type EncodedRecord, type Head, type Ledger, type LogRecord } from '../ledger/ledger.ts';
 import { decodeRecord } from '../ledger/wal/record.ts';
 import { INCREMENTAL_NAME, type StateSink } from './archive.ts';
 
@@ -19,7 +19,7 @@ export class IncrementalReplay implements StateSink {
   readonly #ledger: Ledger;
   readonly #targetTime: number;
   readonly #storedAt: number;
-  readonly #isEnd: (writes: readonly Write[]) => boolean;
+  readonly #isEnd: (record: LogRecord) => boolean;
   /** The head at the target time. Set once the first later WAL entry has been seen. */
   #headAtTarget: Head | undefined;
   /**
@@ -37,7 +37,7 @@ export class IncrementalReplay implements StateSink {
     ledger: Ledger,
     targetTime: number,
     storedAt: number,
-    isEnd: (writes: readonly Write[]) => boolean = () => false,
+    isEnd: (record: LogRecord) => boolean = () => false,
   ) {
     this.#isEnd = isEnd;
     this.#storedAt = storedAt;
@@ -67,11 +67,12 @@ export class IncrementalReplay implements StateSink {
    * Returns the position of the first WAL entry after the target time, or -1. Postdated entries count as before the target time
    * if a later entry is before it.
    */
-  #firstLate(records: readonly { readonly time: number; readonly ops: readonly Write[] }[]): number {
+  #firstLate(records: readonly LogRecord[]): number {
     let late = this.#headAtTarget === undefined ? -1 : 0;
-    for (const [at, { time, ops }] of records.entries()) {
+    for (const [at, record] of records.entries()) {
+      const { time } = record;
       if (late !== -1 && !this.#isPostdated) break;
-      const isEnd = this.#isEnd(ops);
+      const isEnd = this.#isEnd(record);
       if (isEnd || time > this.#targetTime) {
         this.#isPostdated = !isEnd && isFarFuture(time, this.#storedAt);
         if (late === -1) late = at;

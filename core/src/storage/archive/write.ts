@@ -67,6 +67,9 @@ export type StateWriteOptions = {
   readonly paged?: (share: number, workMs: number) => Promise<void>;
 };
 
+/** What the first and the last messages of a state need. */
+type Framing = Omit<StateWriteOptions, 'env' | 'paged'>;
+
 /**
  * Yields the state stream of a full snapshot. Throws Refusal 503 while the data is being replaced with a primary's, and Fault if
  * an entry or the WAL is damaged.
@@ -145,21 +148,33 @@ export async function* writeIncrementalBackup(
   options: StateWriteOptions,
 ): AsyncGenerator<Bytes> {
   const watch = watchFor(ledger);
-  let records = 0;
-  try {
-    yield encodeMessages([await beginMessage(INCREMENTAL_NAME, ledger.features(), options)]);
+  async function* records(): AsyncGenerator<Bytes> {
     for await (const page of logPages(ledger, after, head.index, watch.check)) {
       yield encodeMessages(page.map(recordMessage));
-      records += page.length;
-      await options.paged?.(records / (head.index - after), 0);
+      await options.paged?.(((page.at(-1)?.index ?? after) - after) / (head.index - after), 0);
     }
-    const own = await options.own();
-    options.ended(head);
-    const rootKeys = await rootKeyMessages(options);
-    yield encodeMessages([...own.map(entryMessage), ...rootKeys, endMessage({ head, entries: 0, records })]);
+  }
+  try {
+    yield* incrementalState(ledger.features(), records(), after, head, options);
   } finally {
     watch.stop();
   }
+}
+
+/** Yields the state of an incremental backup around `records`, which are the encoded WAL entries after index `after`. */
+export async function* incrementalState(
+  features: Features,
+  records: AsyncIterable<Bytes>,
+  after: number,
+  head: Head,
+  options: Framing,
+): AsyncGenerator<Bytes> {
+  yield encodeMessages([await beginMessage(INCREMENTAL_NAME, features, options)]);
+  yield* records;
+  const own = await options.own();
+  options.ended(head);
+  const end = endMessage({ head, entries: 0, records: head.index - after });
+  yield encodeMessages([...own.map(entryMessage), ...(await rootKeyMessages(options)), end]);
 }
 
 /** Reads the replicated entries, and returns the size of their keys and values. Throws once `signal` is aborted. */
@@ -240,7 +255,7 @@ function watchFor(ledger: Reading): { check(): void; stop(): void } {
   };
 }
 
-async function beginMessage(name: string, features: Features, options: StateWriteOptions): Promise<Message> {
+async function beginMessage(name: string, features: Features, options: Framing): Promise<Message> {
   const seal = await options.seal?.();
   const begin: ArchiveBegin = {
     format: seal?.strict ? STRICT_ARCHIVE_FORMAT : ARCHIVE_FORMAT,
@@ -252,7 +267,7 @@ async function beginMessage(name: string, features: Features, options: StateWrit
 }
 
 /** Returns the message with the root key's ID, or none before the first rotation. */
-async function rootKeyMessages(options: StateWriteOptions): Promise<readonly Message[]> {
+async function rootKeyMessages(options: Framing): Promise<readonly Message[]> {
   const id = await options.rootKeyId?.();
   if (id === undefined) return [];
   const seal = await options.seal?.();
@@ -264,7 +279,7 @@ function entryMessage({ key, value }: Entry): Message {
   return { name: key, value };
 }
 
-function recordMessage({ index, bytes }: EncodedRecord): Message {
+export function recordMessage({ index, bytes }: EncodedRecord): Message {
   return { name: LOG_PREFIX + String(index).padStart(INDEX_DIGITS, '0'), value: bytes };
 }
 

@@ -1,5 +1,5 @@
 /**
- * Records that a restore of a Vault or OpenBao snapshot is pending or has failed. The marker is stored in the data that the
+ * Records that a restore that needs key shares is pending or has failed. The marker is stored in the data that the
  * restore is to replace (docs/formats/restore-marker.md). It is stored in clear, because a sealed node reports it, and so it
  * names no path of the snapshot.
  */

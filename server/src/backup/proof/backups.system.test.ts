@@ -40,7 +40,7 @@ test('a new server restores when every cluster is gone, opens with the old keys 
   await a.configure({ retain: 1 });
   await a.task('run');
   await put(a, 'good');
-  const [time, { root }] = [world.pass(), a.ledger.head()];
+  const time = world.pass();
   await put(a, 'bad');
   const later = world.pass();
   await a.task('run');
@@ -65,7 +65,7 @@ test('a new server restores when every cluster is gone, opens with the old keys 
   assert.partialDeepStrictEqual(planned, { files: 2, dry_run: true });
   assert.match(planned.warnings.join(), /has different unseal keys.*refused without force/);
   assert.partialDeepStrictEqual(await restore(b, { ...order, force: true, replace_original: true }), {
-    root,
+    awaits_keys: true,
     sealed: true,
   });
   await b.call('POST', 'sys/unseal', Object.assign(b.keys, a.keys));

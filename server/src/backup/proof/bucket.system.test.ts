@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { DEFAULTS, mergeSettings } from '@holdfast/core/backup/settings';
+import { ownCredentials } from '../../outside/aws/credentials.ts';
 import { httpProxy, listening, withVariables } from '../../outside/testing/proxies.ts';
 import { Bucket } from '../s3/bucket.ts';
-import { forgetServerCredentials } from '../s3/credentials.ts';
 import { DR, sites } from '../testing/sites.ts';
 
 for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name];
@@ -77,9 +77,9 @@ test('RequestTimeout, SlowDown and a truncated response are retried', async (t) 
 test("a refusal has S3's message, and another server's page is not an empty bucket", async (t) => {
   const { faults, bucket } = await smallS3(t);
   faults.push([403, 'AccessDenied'], [200, ''], [404, '']);
-  await assert.rejects(bucket().list(''), { message: 'S3 answers AccessDenied: No.' });
+  await assert.rejects(bucket().list('', ''), { message: 'S3 answers AccessDenied: No.' });
   for (const status of [200, 404])
-    await assert.rejects(bucket().list(''), {
+    await assert.rejects(bucket().list('', ''), {
       message: `the endpoint returned status ${status} with a response that is not from S3`,
     });
 });
@@ -136,7 +136,7 @@ test("a backup without keys takes the server's own from each link of the chain",
   )}`;
   writeFileSync(join(folder, 'token'), 'jwt');
   writeFileSync(join(folder, 'profile'), '[default]\naws_access_key_id=profile\naws_secret_access_key=s\n');
-  await assert.rejects(bucket(NO_KEYS).list(''), /the server has no AWS credentials of its own/);
+  await assert.rejects(bucket(NO_KEYS).list('', ''), /the server has no AWS credentials of its own/);
   for (const [signer, variables] of Object.entries({
     environment: { AWS_ACCESS_KEY_ID: 'environment', AWS_SECRET_ACCESS_KEY: 's' },
     profile: { AWS_SHARED_CREDENTIALS_FILE: join(folder, 'profile') },
@@ -150,13 +150,13 @@ test("a backup without keys takes the server's own from each link of the chain",
   })) {
     await t.test(signer, async (t) => {
       withVariables(t, variables);
-      forgetServerCredentials();
+      ownCredentials.forget();
       asked.length = 0;
-      await bucket().list('');
+      await bucket().list('', '');
       assert.deepEqual([state.signer, asked], ['stored', []]);
-      await bucket(NO_KEYS).list('');
+      await bucket(NO_KEYS).list('', '');
       const once = [...asked];
-      await bucket(NO_KEYS).list('');
+      await bucket(NO_KEYS).list('', '');
       assert.deepEqual([state.signer, asked], [signer, once]);
     });
   }

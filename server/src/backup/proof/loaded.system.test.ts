@@ -39,9 +39,13 @@ async function started(t: TestContext) {
     if (status >= 300) throw new Error(`${status} ${errors}`);
     return data;
   };
-  const save = async ({ vault, ledger }: Site, change = (archive: Archive) => archive) => {
+  const save = async (
+    { vault, ledger }: Site,
+    change = (archive: Archive) => archive,
+    changeState = (state: Archive['state']) => state,
+  ) => {
     const packed = await world.edge.pack(
-      change(archiveOf(vault.core, (facts) => writeState(ledger, facts), {})),
+      change(archiveOf(vault.core, (facts) => changeState(writeState(ledger, facts)), {})),
     );
     return Buffer.concat(
       await Array.fromAsync(packed.bytes, (piece) => Buffer.from(piece)).finally(() => packed.discard()),
@@ -121,7 +125,7 @@ test('a snapshot whose entries are out of key order loads', async (t) => {
     const all = await Array.fromAsync(messagesIn(state));
     yield encodeMessages([...all.slice(0, 4), ...all.slice(4, -1).reverse(), ...all.slice(-1)]);
   }
-  const id = await upload(await save(a, (archive) => ({ ...archive, state: shuffled(archive.state) })));
+  const id = await upload(await save(a, undefined, shuffled));
   assert.deepEqual(await loadedEntries(a, id), await entriesOf(a.ledger.begin(), 100));
 });
 

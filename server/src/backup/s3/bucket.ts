@@ -1,4 +1,4 @@
-/** An S3-compatible bucket as the destination of a backup. One part of a file is in memory at a time. */
+/** An S3-compatible bucket as the destination of a backup. A few parts of a file are in memory at a time. */
 import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
@@ -9,6 +9,7 @@ import {
   DeleteObjectCommand,
   GetObjectCommand,
   ListObjectsV2Command,
+  ListObjectVersionsCommand,
   PutObjectCommand,
   type S3Client,
   UploadPartCommand,
@@ -18,20 +19,20 @@ import { folderOf, type Settings } from '@holdfast/core/backup/settings';
 import { type Bytes, EMPTY } from '@holdfast/core/base/bytes';
 import type { Signal } from '@holdfast/core/base/env';
 import { Outage } from '@holdfast/core/base/outage';
-import { Fault } from '@holdfast/core/base/refusal';
+import { Fault, Refusal } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
 import { isSdkOutage } from '../../outside/aws/retries.ts';
+import { PART_BYTES, type Sending, SMALL_BYTES_MAX, sdkTransport } from '../../outside/aws/transport.ts';
 import { connectionFault } from '../../outside/retries.ts';
+import { openSnapshot } from '../../snapshot/open.ts';
 import { encryptionOf, reasonOf, s3Client, statusOf } from './client.ts';
-import { forgetServerCredentials } from './credentials.ts';
-import { PART_BYTES, SMALL_BYTES_MAX } from './transport.ts';
+import { listVersions } from './versions.ts';
 
 /** S3's limit for one upload. */
 const PARTS_MAX = 10_000;
-/** A page is parsed within a few milliseconds. */
-const KEYS_PER_PAGE = 250;
-const PAGES_MAX = 10_000;
-/** The deadline of one request with its retries. A small request ends before the client that configures the backup times out. */
+/** The parts of one file that are downloaded at once. */
+const PARTS_AT_ONCE = 4;
+/** How long a request with its retries may receive nothing. A small one ends before the client that configures the backup times out. */
 const SMALL_MS_MAX = 40_000;
 const LARGE_MS_MAX = 900_000;
 /** Hashed in one turn of the event loop. */
@@ -40,10 +41,17 @@ const SLICE_BYTES = 512 * 1024;
 /** Matches S3's errors for a denied deletion, and those of compatible stores for a locked file. */
 const DELETE_DENIED = /^S3 answers (?:AccessDenied|AllAccessDisabled|MethodNotAllowed)|WORM|Locked|Retention/;
 
-type Sending = { readonly abortSignal: AbortSignal };
+/** Matches the failures in which the endpoint has responded (`reasonOf`). */
+const ANSWERED = /^S3 answers|^the endpoint returned/;
+
+type Query = { readonly Bucket: string; readonly Prefix: string };
+type Version = { readonly id?: string; readonly bytes: number };
 
 export class Bucket implements Destination {
+  readonly parallel: number = 64;
+  versionsError: string | undefined;
   readonly #settings: Settings;
+  readonly #withVersions: boolean;
   readonly #signal: Signal;
   readonly #folder: string;
   readonly #client: S3Client;
@@ -52,11 +60,17 @@ export class Bucket implements Destination {
   /** Why the last attempt failed, for a request whose deadline passes during its retries. */
   #failure: unknown;
 
-  constructor(settings: Settings, signal: Signal) {
+  constructor(settings: Settings, signal: Signal, withVersions = false) {
     this.#settings = settings;
+    this.#withVersions = withVersions;
     this.#signal = signal;
     this.#folder = folderOf(settings);
-    this.#client = s3Client(settings);
+    this.#client = s3Client(settings, {
+      requestHandler: sdkTransport(settings.aws_s3_ca_certificate, undefined, {
+        owner: ['backup'],
+        until: signal,
+      }),
+    });
     this.#client.middlewareStack.add(
       (next) => (call) => {
         // At this step it is an HTTP request.
@@ -77,23 +91,44 @@ export class Bucket implements Destination {
     );
   }
 
-  async list(prefix: string): Promise<readonly StoredFile[]> {
-    const files: StoredFile[] = [];
-    const query = {
-      Bucket: this.#settings.aws_s3_bucket,
-      Prefix: this.#folder + prefix,
-      MaxKeys: KEYS_PER_PAGE,
+  async list(prefix: string, after: string): ReturnType<Destination['list']> {
+    const query = { Bucket: this.#settings.aws_s3_bucket, Prefix: this.#folder + prefix };
+    const key = after === '' ? undefined : this.#folder + after;
+    const { files, isTruncated } =
+      (await this.#listVersions(query, key)) ?? (await this.#listCurrent(query, key));
+    return {
+      files: files.map((file) => ({ ...file, name: file.name.slice(this.#folder.length) })),
+      isTruncated,
     };
-    let ContinuationToken: string | undefined;
-    for (let pages = 0; pages < PAGES_MAX; pages++) {
-      const command = new ListObjectsV2Command({ ...query, ContinuationToken });
+  }
+
+  async #listCurrent(query: Query, StartAfter: string | undefined): ReturnType<Destination['list']> {
+    // A page may be empty, for example after many delete markers.
+    for (let from: object = { StartAfter }; ;) {
+      const command = new ListObjectsV2Command({ ...query, ...from });
       const page = await this.#request(0, (sending) => this.#client.send(command, sending));
-      for (const { Key = '', Size = 0 } of page.Contents ?? [])
-        files.push({ name: Key.slice(this.#folder.length), bytes: Size });
-      if (page.IsTruncated !== true) return files;
-      ContinuationToken = page.NextContinuationToken;
+      const files = (page.Contents ?? []).map(({ Key = '', Size = 0 }) => ({ name: Key, bytes: Size }));
+      const isTruncated = page.IsTruncated === true;
+      if (!isTruncated || files.length > 0) return { files, isTruncated };
+      if (!page.NextContinuationToken)
+        throw new Fault('the endpoint does not say where its listing continues');
+      from = { ContinuationToken: page.NextContinuationToken };
     }
-    throw new Fault(`the bucket contains more than ${PAGES_MAX * KEYS_PER_PAGE} files with this prefix`);
+  }
+
+  /** Undefined if versions are not wanted, or the store or the credentials do not allow listing them. */
+  async #listVersions(query: Query, after: string | undefined) {
+    if (!this.#withVersions || this.versionsError !== undefined) return undefined;
+    try {
+      return await listVersions(after, (markers) => {
+        const command = new ListObjectVersionsCommand({ ...query, ...markers });
+        return this.#request(0, (sending) => this.#client.send(command, sending));
+      });
+    } catch (error) {
+      if (!(error instanceof Fault && ANSWERED.test(error.message))) throw error;
+      this.versionsError = error.message;
+      return undefined;
+    }
   }
 
   async put(name: string, content: Content): Promise<void> {
@@ -132,12 +167,37 @@ export class Bucket implements Destination {
     }
   }
 
-  async *get({ name, bytes }: StoredFile): AsyncGenerator<Bytes> {
-    for (let at = 0; at < bytes; at += PART_BYTES) {
-      const end = Math.min(at + PART_BYTES, bytes);
-      const command = new GetObjectCommand({ ...this.#object(name), Range: `bytes=${at}-${end - 1}` });
-      const { Body } = await this.#request(end - at, (sending) => this.#client.send(command, sending));
-      yield (await Body?.transformToByteArray()) ?? EMPTY;
+  async *get({ name, bytes, versions = [] }: StoredFile): AsyncGenerator<Bytes> {
+    yield* this.#download(name, (await this.#intactOf(name, versions)) ?? { bytes });
+  }
+
+  /** The oldest version whose checksums match. If none does, the oldest, so that its reader reports the damage. */
+  async #intactOf(name: string, versions: readonly Version[]): Promise<Version | undefined> {
+    for (const version of versions.length > 1 ? versions : []) {
+      try {
+        await openSnapshot(this.#download(name, version), async () => undefined);
+        return version;
+      } catch (error) {
+        if (!(error instanceof Refusal && error.status === 400)) throw error;
+      }
+    }
+    return versions[0];
+  }
+
+  /** The first part is requested alone, because some readers want only the beginning. */
+  async *#download(name: string, { id: VersionId, bytes }: Version): AsyncGenerator<Bytes> {
+    const part = async (at: number) => {
+      const Range = `bytes=${at}-${Math.min(at + PART_BYTES, bytes) - 1}`;
+      const command = new GetObjectCommand({ ...this.#object(name), VersionId, Range });
+      const { Body } = await this.#request(0, (sending) => this.#client.send(command, sending));
+      return (await Body?.transformToByteArray()) ?? EMPTY;
+    };
+    const ahead: Promise<Bytes>[] = [];
+    for (let [at, width] = [0, 1]; at < bytes || ahead.length > 0; width = PARTS_AT_ONCE) {
+      for (; at < bytes && ahead.length < width; at += PART_BYTES) ahead.push(part(at));
+      // A failure is thrown when the turn of its part comes.
+      for (const pending of ahead) pending.catch(() => undefined);
+      yield (await ahead.shift()) ?? EMPTY;
     }
   }
 
@@ -168,25 +228,25 @@ export class Bucket implements Destination {
     return { Body, ...checksum };
   }
 
-  /** Sends a request under a deadline, and throws Fault. The SDK cannot cut a backoff short, so this does not wait for it. */
+  /** Sends a request with `bytes` of data, and throws Fault. The SDK cannot cut a backoff short, so this does not wait for it. */
   async #request<T>(bytes: number, send: (sending: Sending) => Promise<T>): Promise<T> {
     const msMax = bytes > SMALL_BYTES_MAX ? LARGE_MS_MAX : SMALL_MS_MAX;
     const ending = new AbortController();
     const end = () => ending.abort();
     const deadline = setTimeout(end, msMax);
+    // The body of an error is no progress.
+    const received = (status: number) => void (status < 300 && deadline.refresh());
     if (this.#signal.aborted) end();
     this.#signal.addEventListener('abort', end, { once: true });
     this.#failure = undefined;
     try {
-      return await orAborted(send({ abortSignal: ending.signal }), ending.signal);
+      return await orAborted(send({ abortSignal: ending.signal, received }), ending.signal);
     } catch (error) {
       if (this.#signal.aborted) throw this.#signal.reason;
       if (ending.signal.aborted) {
         const isAnswer = statusOf(this.#failure) !== undefined;
         throw new Outage(isAnswer ? reasonOf(this.#failure) : `no response within ${msMax / 1000} s`);
       }
-      if (this.#settings.aws_access_key_id === '' && [400, 403].includes(statusOf(error) ?? 0))
-        forgetServerCredentials();
       if (error instanceof Outage) throw error;
       if (error instanceof Fault) throw connectionFault(error.message, error.cause);
       throw isSdkOutage(error) ? new Outage(reasonOf(error)) : new Fault(reasonOf(error));

@@ -4,9 +4,9 @@ import { partitionOfRegion } from '@holdfast/api/aws-partitions';
 import { messageOf } from '@holdfast/api/values';
 import { type Settings, usesPathStyle } from '@holdfast/core/backup/settings';
 import { Fault } from '@holdfast/core/base/refusal';
+import { ownCredentials, serverCredentials, uncached } from '../../outside/aws/credentials.ts';
 import { isInTheClear } from '../../outside/aws/on-demand.ts';
-import { serverCredentials } from './credentials.ts';
-import { sdkTransport } from './transport.ts';
+import { sdkTransport } from '../../outside/aws/transport.ts';
 
 /** Attempts for each request. With the SDK's backoff they cover about 6 s of connection failures, or 45 s of SlowDown responses. */
 const ATTEMPTS_MAX = 9;
@@ -26,12 +26,11 @@ export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3
       "the server's own AWS credentials are not used over plain http: give keys, use https, or set AWS_ENDPOINT_URL_S3 on the server in place of aws_s3_endpoint",
     );
   }
-  return new S3Client({
+  const client = new S3Client({
     region: settings.aws_s3_region,
     credentials: hasKeys
       ? { accessKeyId, secretAccessKey, ...(aws_session_token && { sessionToken: aws_session_token }) }
-      : // Wrapped, because the client would pass its own settings as the first argument.
-        () => serverCredentials(),
+      : uncached(serverCredentials),
     // An endpoint from the server's environment is used only with the server's own credentials.
     ignoreConfiguredEndpointUrls: hasKeys,
     forcePathStyle: usesPathStyle(settings),
@@ -51,6 +50,11 @@ export function s3Client(settings: Settings, overrides: S3ClientConfig = {}): S3
     }),
     ...overrides,
   });
+  if (!hasKeys)
+    client.middlewareStack.add((next) => (call) => ownCredentials.renewing(() => next(call)), {
+      step: 'initialize',
+    });
+  return client;
 }
 
 /** The server-side encryption parameters of an upload. */

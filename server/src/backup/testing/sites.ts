@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { TestContext } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { BackupRow } from '@holdfast/api/backup';
 import type { BackupEdge } from '@holdfast/core/backup/deps';
@@ -21,6 +20,7 @@ import { configOf } from '@holdfast/core/testing/stage';
 import { LAYOUTS, type Layout, openStore } from '@holdfast/core/testing/stores';
 import type { AnyJson } from '../../../../tools/cluster/api.ts';
 import { until } from '../../../../tools/cluster/node.ts';
+import type { Cleanup } from '../../../../tools/cluster/workspace.ts';
 import { systemEntropy } from '../../process/system-env.ts';
 import { systemEnv } from '../../testing/system-env.ts';
 import { backupEdge } from '../edge.ts';
@@ -28,10 +28,13 @@ import { backupEdge } from '../edge.ts';
 export const DR = 'sys/replication/dr';
 export const OPERATION_TOKEN = 'operation-token-of-the-standby';
 
+/** A full backup has the time of the incremental backup that ends with it, and sorts after that. */
+const rankOf = (name: string) => `${/\d{8}T\d{9}Z/.exec(name)} ${name.endsWith('.snap')} ${name}`;
+
 export type Site = Awaited<ReturnType<ReturnType<typeof sites>['start']>>;
 
 /** Sites take `layouts` in turn, so that a backup of one is restored into the other. */
-export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
+export function sites(t: Cleanup, layouts: readonly Layout[] = LAYOUTS) {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-backup-'));
   const cleanup = new AsyncDisposableStack();
   // The timers of a server keep no process alive.
@@ -135,11 +138,11 @@ export function sites(t: TestContext, layouts: readonly Layout[] = LAYOUTS) {
     metrics: env.metrics,
     start,
     pair,
-    /** The full and incremental backups, without the files of reports. */
+    /** The full and incremental backups, without the files of reports, oldest first. */
     files: (ending = '') =>
       readdirSync(folder)
         .filter((name) => name.endsWith(ending) && !name.includes('.report-'))
-        .sort(),
+        .sort((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1)),
     /** Sets the system time back, and skips the seconds that `site` takes to follow it. */
     setBack(site: Awaited<ReturnType<typeof start>>, ms: number): void {
       clock.setNow(clock.now() - ms);

@@ -6,7 +6,7 @@ import { messageOf } from '@holdfast/api/values';
 import { type Aws, AwsFailure, type AwsRetries } from '@holdfast/core/base/aws';
 import { endpointUrl } from './endpoints.ts';
 
-const credentials = () => import('../../backup/s3/credentials.ts');
+const credentials = () => import('./credentials.ts');
 
 export const awsOnDemand: Aws = {
   call: async (call, signal, keeper) => (await import('./call.ts')).callAws(call, signal, keeper),
@@ -33,7 +33,7 @@ export const awsOnDemand: Aws = {
       );
       return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
     },
-    forget: () => void credentials().then(({ forgetServerCredentials }) => forgetServerCredentials()),
+    forget: () => void credentials().then(({ ownCredentials }) => ownCredentials.forget()),
   },
 };
 

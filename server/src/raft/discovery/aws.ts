@@ -10,7 +10,7 @@ import type { Signal } from '@holdfast/core/base/env';
 import { fieldOf, itemsAt, textAt } from '@holdfast/core/base/parsed';
 import { Fault } from '@holdfast/core/base/refusal';
 import { orAborted } from '@holdfast/core/base/scope';
-import { forgetServerCredentials, serverCredentials } from '../../backup/s3/credentials.ts';
+import { ownCredentials, serverCredentials } from '../../outside/aws/credentials.ts';
 import { formOf, type Signing, signedHeaders, xmlOf } from '../../outside/aws/query.ts';
 import { awsRetries, kindOf } from '../../outside/aws/retries.ts';
 import { callConfigured, quoted } from '../../outside/configured.ts';
@@ -101,7 +101,7 @@ async function describeOnce(signing: Signing, url: URL, body: string, signal: Si
   const document = xmlOf(reply.body);
   const response = fieldOf(document, 'DescribeInstancesResponse');
   if (reply.status === 200 && response !== undefined) return response;
-  if (reply.status === 401 || reply.status === 403) forgetServerCredentials();
+  if (reply.status === 401 || reply.status === 403) ownCredentials.forget();
   const [error] = itemsAt(document, 'Response', 'Errors', 'Error');
   const code = textAt(error, 'Code');
   const reason = quoted(code && `${code}: ${textAt(error, 'Message')}`);

@@ -3,7 +3,6 @@
  * forbids decrypting with any other key than the configured one.
  */
 import { DecryptCommand, DescribeKeyCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
-import { defaultProvider } from '@aws-sdk/credential-provider-node';
 import { fromTokenFile } from '@aws-sdk/credential-provider-web-identity';
 import { getDefaultRoleAssumer } from '@aws-sdk/nested-clients/sts';
 import { messageOf } from '@holdfast/api/values';
@@ -18,8 +17,9 @@ import {
   type SealErrorKind,
   type WrappedKey,
 } from '@holdfast/core/storage/seal/key-wrapper';
-import { METADATA_RETRIES_MAX, shortCalls } from '../../backup/s3/transport.ts';
+import { Credentials, providerChain, uncached } from '../../outside/aws/credentials.ts';
 import { isSdkOutage } from '../../outside/aws/retries.ts';
+import { shortCalls } from '../../outside/aws/transport.ts';
 import { quoted } from '../../outside/configured.ts';
 import { regionOfMachine } from '../../raft/discovery/aws-region.ts';
 import { kindOfStatus } from '../http.ts';
@@ -102,7 +102,7 @@ export class AwsKmsClient implements KeyService {
     try {
       return await send(client);
     } catch (error) {
-      // The next call looks for credentials and region again: their files may have been replaced.
+      // The next call looks for the region again: its file may have been replaced.
       this.#clients.delete(region);
       if (error instanceof SealError) throw error;
       const what = `kms:${operation} of ${id} in ${await client.config.region()} failed`;
@@ -132,17 +132,22 @@ export class AwsKmsClient implements KeyService {
         .region()
         .catch(() => regionOfMachine(process.env, new AbortController().signal))
         .catch(() => DEFAULT_REGION));
-    const credentials = awsCredentials(this.#config, region);
-    return new KMSClient({
+    const credentials = new Credentials(() => providerOf(this.#config, region));
+    const client = new KMSClient({
       ...common,
       region,
-      credentials: () =>
-        credentials().catch((error: unknown) => {
+      credentials: uncached(() =>
+        credentials.get().catch((error: unknown) => {
           const kind = error instanceof Fault || isSdkOutage(error) ? 'unreachable' : 'denied';
           throw new SealError(kind, `could not get AWS credentials: ${quoted(messageOf(error))}`);
         }),
+      ),
       ...(endpoint !== undefined && { endpoint, useFipsEndpoint: false, useDualstackEndpoint: false }),
     });
+    client.middlewareStack.add((next) => (call) => credentials.renewing(() => next(call)), {
+      step: 'initialize',
+    });
+    return client;
   }
 }
 
@@ -154,29 +159,20 @@ function notKms(): SealError {
   return new SealError('unreachable', 'the response is not from AWS KMS: check "endpoint"');
 }
 
-/**
- * Returns the credential provider: configured keys or the SDK's chain, with an assumed role if one is set. The client that uses
- * it caches the credentials until shortly before they expire.
- */
-function awsCredentials(
-  { keys, sharedFile, profile, role }: AwsConfig,
-  region: string,
-): () => Promise<AwsKeys> {
+/** Returns the credential provider: configured keys or the SDK's chain, with an assumed role if one is set. */
+function providerOf({ keys, sharedFile, profile, role }: AwsConfig, region: string): () => Promise<AwsKeys> {
   const clientConfig = { region, ...shortCalls() };
   if (role?.webIdentityTokenFile !== undefined) {
     const { arn: roleArn, sessionName: roleSessionName, webIdentityTokenFile } = role;
     const provider = fromTokenFile({ roleArn, roleSessionName, webIdentityTokenFile, clientConfig });
     return () => provider();
   }
-  const chain = defaultProvider({
-    ignoreCache: true,
-    maxRetries: METADATA_RETRIES_MAX,
+  const chain = providerChain({
     clientConfig,
     ...(sharedFile !== undefined && { filepath: sharedFile }),
     ...(profile !== undefined && { profile }),
   });
-  // Call the chain without arguments, or it would use the endpoint of KMS for STS. Copy the configured keys, because the SDK
-  // modifies them.
+  // Copy the configured keys, because the SDK modifies them.
   const source = async () => (keys === undefined ? chain() : { ...keys });
   if (role === undefined) return source;
   return async () =>

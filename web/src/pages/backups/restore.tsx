@@ -191,11 +191,16 @@ function ConfirmRestore({
     // page.
     const restored = dataOf<BackupRestored>(answer);
     warningsStore.set(
-      restored.sealed
-        ? [`This cluster was restored to ${moment}. Unseal it with the keys of the backup.`]
-        : restored.replaced
-          ? [`This cluster was restored to ${moment}. Log in with a token of the backup.`]
-          : answer.warnings,
+      restored.awaits_keys
+        ? [`Enter the keys of the backup to restore this cluster to ${moment}.`, ...(restored.notices ?? [])]
+        : restored.sealed
+          ? [`This cluster was restored to ${moment}. Unseal it with the keys of the backup.`]
+          : restored.replaced
+            ? [
+                `This cluster was restored to ${moment}. Log in with a token of the backup.`,
+                ...(restored.notices ?? []),
+              ]
+            : answer.warnings,
     );
     onDone(restored);
   };

@@ -1,4 +1,4 @@
-/** The unseal page while the restore of a Vault or OpenBao snapshot waits for key shares, or runs. */
+/** The unseal page while the restore of another cluster's data waits for key shares, or runs. */
 import type { RestoreProgress } from '@holdfast/api/conversion-status';
 import { sysUnseal } from '@holdfast/api/endpoints/sys-seal';
 import { sysStorageRaftConversion } from '@holdfast/api/endpoints/sys-storage-raft';
@@ -18,8 +18,8 @@ export default function PendingRestore({ restore }: { readonly restore: RestoreP
   return (
     <div className="narrow">
       <PageHeader title="A restore is pending">
-        A snapshot of Vault or OpenBao is replacing the data of this cluster, which serves no clients
-        meanwhile. If the restore fails, the former data is served again.
+        The snapshot or backup of another cluster is replacing the data of this cluster, which serves no
+        clients meanwhile. If the restore fails, the former data is served again.
       </PageHeader>
       {seal && restore.state === 'awaiting-keys' ? (
         <Card title="Enter a key">

@@ -61,8 +61,8 @@ Usage: {program} operator dr backup configure [options] NAME [K=V...]
       $ {program} operator dr backup configure nightly retain=30
 
   For a bucket the command reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
-  AWS_SESSION_TOKEN, AWS_REGION and AWS_ENDPOINT_URL. Without keys the server
-  uses its own AWS credentials, such as an IAM role:
+  AWS_REGION and AWS_ENDPOINT_URL. Temporary keys are refused. Without keys the
+  server uses its own AWS credentials, such as an IAM role:
 
       $ {program} operator dr backup configure -to=s3://backups/prod offsite
 
@@ -243,6 +243,11 @@ Usage: {program} operator dr backup list [options] [NAME] [K=V...]
       ].join('\n'),
     );
     for (const { lineage, message } of gaps) call.terminal.warn(`WARNING${whose(lineage)}: ${message}`);
+    const earlier = files.filter((file) => file.earlier_version).length;
+    if (earlier > 0)
+      call.terminal.warn(
+        `Files that were overwritten or deleted, and are listed by an earlier version: ${earlier}`,
+      );
     const cutOff = files.filter(({ restorable }) => !restorable).length;
     if (cutOff > 0) call.terminal.warn(`Files that cannot be restored: ${cutOff}`);
     return 0;

@@ -108,7 +108,8 @@ Usage: {program} operator raft snapshot inspect [options] <snapshot_file>
 
   Index is the last WAL entry in the snapshot, and Term is the epoch of that
   entry. They are not the Raft index and term: a DR promotion begins a new
-  epoch, but a Raft election does not.
+  epoch, but a Raft election does not. The names of the entries are encrypted,
+  so only a snapshot of Vault or OpenBao shows them.
 
       $ {program} operator raft snapshot inspect backup.snap
 `,

@@ -88,7 +88,7 @@ export class TestVault {
     const own = [...new Map([...this.#sealEntries(seal, ''), ...this.raw])].sort(([a], [b]) =>
       compareKeys(b, a),
     );
-    const summary = { index: this.index, term: 1, nodeId: 'vault', nodeAddress: '127.0.0.1:8201' };
+    const summary = { index: this.index, term: 1 };
     return {
       state: { [Symbol.asyncIterator]: () => this.#state([...own], bulk) },
       summary: () => summary,

@@ -67,7 +67,7 @@ import { mustAllow } from '../role.ts';
 import { ROSTER_KEY } from '../roster.ts';
 import { ROLE_KEY } from '../rows.ts';
 import { SAFETY_TEXT } from '../safety/texts.ts';
-import { CLUSTER_KEY, mustHaveValidChecksumMac, snapshotOriginOf } from '../snapshot.ts';
+import { CLUSTER_KEY, mustHaveValidChecksumMac, type SnapshotOrigin, snapshotOriginOf } from '../snapshot.ts';
 import { saveDifferences, saveStrandedEntries } from '../stranded/own-writes.ts';
 import { mustHaveLostOriginal } from './replace-original.ts';
 
@@ -138,8 +138,6 @@ const EARLIER_SECRETS =
 const EARLIER_SHARES =
   'The key shares of the restore point are valid again, and they open all data, also the backups since then. If they or the root key of that time have leaked, rekey now.';
 const ROTATED = 'the root key was rotated during the restore, which has changed nothing: restore again';
-const STRICT = (reason: string) =>
-  `the recovery keys of the snapshot are strict, so only its key service can open it: configure that seal on this server. The data of this server is unchanged: ${reason}`;
 
 /** The cluster's own entries that count encryptions, under keys which the snapshot may not have. */
 const ENCRYPTIONS_KEY = 'own/core/encryptions';
@@ -206,6 +204,18 @@ export class Restorer {
   }
 }
 
+/** The refusal of another cluster's snapshot without `force`. */
+export function forceRefusal(origin: Exclude<SnapshotOrigin, 'this-lineage'>): Refusal {
+  return badRequest(origin === 'same-set' ? OTHER_CLUSTER : OTHER_KEYS);
+}
+
+/** The refusal of a snapshot that only a key service opens. `reason` says why this server's does not. */
+export function strictRefusal(reason: string): Refusal {
+  return badRequest(
+    `the recovery keys of the snapshot are strict, so only its key service can open it: configure that seal on this server. The data of this server is unchanged: ${reason}`,
+  );
+}
+
 /** Refusal 400 if both `force` and `keep_keys` are set. */
 export function mustChooseKeys(force: boolean, keepsKeys: boolean): void {
   if (force && keepsKeys) {
@@ -270,7 +280,7 @@ async function install(dr: Dr, staged: Staged, options: Restore): Promise<Instal
   const { barrier } = dr.deps;
   const origin = await snapshotOriginOf(barrier, staged.ledger, staged);
   if (origin !== 'this-lineage') {
-    if (!options.force) throw badRequest(origin === 'same-set' ? OTHER_CLUSTER : OTHER_KEYS);
+    if (!options.force) throw forceRefusal(origin);
     await restoreAsCopy(dr, staged, options);
     return { shares: 'of-another-cluster', notes: [] };
   }
@@ -542,13 +552,13 @@ async function stageSeal(
   const signal = state.signal();
   const isStrict = (await readSealConfig(ledger))?.strict === true;
   const ownSeal = hasAutoSeal(seal) ? seal : undefined;
-  if (isStrict && ownSeal === undefined) throw badRequest(STRICT('it has a Shamir seal'));
+  if (isStrict && ownSeal === undefined) throw strictRefusal('it has a Shamir seal');
   const rootKey = await givenKeys?.rootKeyOf(ledger, read.wrappedRootKeys);
   const unwrapped = rootKey
     ? ({ kind: 'unwrapped', rootKey } as const)
     : ownSeal && (await unwrapArchived(ownSeal, ledger, read.wrappedRootKeys, signal));
   if (unwrapped?.kind !== 'unwrapped') {
-    if (isStrict && unwrapped) throw badRequest(STRICT(unwrapped.reason));
+    if (isStrict && unwrapped) throw strictRefusal(unwrapped.reason);
     return;
   }
   const stagedBarrier = barrier.over(ledger);

@@ -46,6 +46,7 @@ export async function handleStream(
 function confirmedUpload(file: ArchiveFile, confirm: () => Promise<void>): ArchiveFile {
   return {
     foreign: async () => file.foreign?.(),
+    lock: async () => file.lock?.(),
     async read(take) {
       const read = await file.read(take);
       await confirm();

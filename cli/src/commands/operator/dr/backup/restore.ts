@@ -1,5 +1,6 @@
 /** `operator dr backup restore`: restores the cluster to a point in time from a backup. */
 
+import { setTimeout as pause } from 'node:timers/promises';
 import type { BackupRestored } from '@holdfast/api/backup';
 import { OVERRIDES } from '@holdfast/api/overrides';
 import type { Client } from '../../../../client/client.ts';
@@ -9,11 +10,12 @@ import { printTree } from '../../../../output/print.ts';
 import { restoreQuestion } from '../../../replacements.ts';
 import { warnOfOlderRestore } from '../../older-restore.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
-import { autoSealAdvice } from '../../restored-seal.ts';
+import { autoSealAdvice, awaitsKeysText } from '../../restored-seal.ts';
 import { requestDrData, watch } from '../long-work.ts';
 import { fromFlag, sourceIn, statusOf, timeField, timeFlag } from './client.ts';
 
-const RESTORE_MS_MAX = 24 * 3_600_000;
+/** Without a terminal, the progress gets a line this often. */
+const LOGGED_MS = 10_000;
 
 export const backupRestore = command({
   name: 'operator dr backup restore',
@@ -45,7 +47,8 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
   stop working. First make sure that the key holders still have the old keys.
 
   If every cluster is lost, initialize and unseal a new server, log in, and
-  restore with -from. Then unseal it with the unseal keys of the backup:
+  restore with -from. Then submit the key shares of the backup with
+  "{program} operator unseal", unless the server has its key service:
 
       $ {program} operator dr backup restore -force -replace-original \\
           -from=s3://backups/prod
@@ -93,8 +96,9 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
         : 'the latest backup';
     await warnOfOlderRestore(call, client);
     if (!dry_run) await confirm(call, client, restoreQuestion(point, force));
+    // The server fails a restore whose destination stops sending.
     const longTimeoutClient = client.with({
-      transport: { ...client.settings.transport, timeoutMs: RESTORE_MS_MAX, maxRetries: 0 },
+      transport: { ...client.settings.transport, timeoutMs: Number.POSITIVE_INFINITY, maxRetries: 0 },
     });
     const answer = requestDrData<BackupRestored>(
       longTimeoutClient,
@@ -102,26 +106,39 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
       'backup/restore',
       fields,
     );
-    if (call.host.stderr.isTerminal) await showProgress(call, client, answer);
+    await showProgress(call, client, answer);
     const restored = await answer;
     if (call.terminal.format !== 'table') return printTree(call.terminal, restored);
+    const awaits =
+      restored.awaits_keys &&
+      ((await awaitsKeysText(client, call.program)) ?? `"${call.program} status" shows the restore.`);
     const advice = force && !dry_run ? await autoSealAdvice(client, call.program) : undefined;
-    call.terminal.output(doneText(call, restored, force, advice));
+    call.terminal.output(
+      awaits
+        ? `Success! Verified the files up to ${restored.restored_to}.\n${awaits}`
+        : doneText(call, restored, force, advice),
+    );
     for (const warning of restored.warnings ?? []) call.terminal.warn(warning);
     return 0;
   },
 });
 
 async function showProgress(call: BaseCall, client: Client, answer: Promise<unknown>): Promise<void> {
+  const { host } = call;
   const ended = Promise.allSettled([answer]).then(() => undefined);
   const readProgress = async () => {
+    if (!host.stderr.isTerminal) await pause(LOGGED_MS, undefined, { ref: false });
     // At the end the token may belong to the data that was replaced.
     const { restoring } = await statusOf(client).catch(() => ({ restoring: null }));
     return restoring === null
       ? 'Restoring'
       : `Restoring: ${byteSize(restoring.done_bytes)} of ${byteSize(restoring.total_bytes)}`;
   };
-  await watch(call.host, () => Promise.race([ended, readProgress()]));
+  await watch(host, async () => {
+    const line = await Promise.race([ended, readProgress()]);
+    if (line !== undefined && !host.stderr.isTerminal) host.stderr.write(`${line}\n`);
+    return line;
+  });
 }
 
 function doneText({ program }: BaseCall, restored: BackupRestored, force: boolean, advice?: string): string {

@@ -12,7 +12,7 @@ import { compactJson } from '../../../../output/json.ts';
 import type { Terminal } from '../../../../terminal.ts';
 import { restoreQuestion } from '../../../replacements.ts';
 import { warnOfOlderRestore } from '../../older-restore.ts';
-import { autoSealAdvice } from '../../restored-seal.ts';
+import { autoSealAdvice, awaitsKeysText } from '../../restored-seal.ts';
 import { completeDryRun, followRestore, type Session, statusIn } from './conversion.ts';
 import { printConversion } from './conversion-report.ts';
 import { oneFile } from './one-file.ts';
@@ -39,7 +39,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   stop working. First make sure that the key holders still have the old keys.
 
   A snapshot of another cluster also requires -force. The server is then
-  sealed; unseal it with the keys of the snapshot:
+  sealed, and replaces its data once it has the keys of the snapshot:
 
       $ {program} operator raft snapshot restore -force backup.snap
 
@@ -48,8 +48,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
   -replace-original, or run "{program} operator dr replace-original" later.
 
   A server with an auto seal unseals itself if it has the key service of the
-  snapshot. Otherwise submit the snapshot's recovery keys with
-  "{program} operator unseal -recover".
+  snapshot. Otherwise submit the snapshot's recovery keys in the same way.
 
   A snapshot of Vault or OpenBao, or the directory of a stopped Vault's file
   storage, is converted. Begin with a dry run. It prompts for the unseal keys
@@ -86,7 +85,7 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
     status: { kind: 'bool', usage: 'Show the progress or report of the latest conversion. Takes no file.' },
     cancel: {
       kind: 'bool',
-      usage: 'Cancel the conversion in progress, and serve the former data. Takes no file.',
+      usage: 'Cancel a restore that waits for keys or converts, and serve the former data. Takes no file.',
     },
     ...yesFlag,
   },
@@ -137,7 +136,12 @@ Usage: {program} operator raft snapshot restore [options] <snapshot_file>
       },
     );
     for (const warning of parseSecret(body)?.warnings ?? []) terminal.warn(warning);
-    const converted = converts ? await followRestore(session) : undefined;
+    const awaits = force && !converts && (await awaitsKeysText(client, program));
+    const converted = converts
+      ? await followRestore(session)
+      : awaits
+        ? `Success! Verified the snapshot. ${awaits}`
+        : undefined;
     if (terminal.format !== 'table') return 0;
     const advice = force && converted === undefined ? await autoSealAdvice(client, program) : undefined;
     terminal.output(converted ?? (advice === undefined ? done : `Success! Restored the snapshot. ${advice}`));
@@ -170,7 +174,7 @@ async function showStatus(client: Client, terminal: Terminal): Promise<ExitCode>
 async function cancelConversion(client: Client, terminal: Terminal): Promise<ExitCode> {
   await orFail('Error cancelling the restore', client.delete(CONVERSION_PATH));
   if (terminal.format === 'table')
-    terminal.output('Success! Cancelled the conversion (if one was in progress).');
+    terminal.output('Success! Cancelled the restore (if one was in progress).');
   return 0;
 }
 

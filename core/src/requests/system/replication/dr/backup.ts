@@ -13,6 +13,7 @@ import { withCause } from '../../../../backup/choice.ts';
 import { parseMoment } from '../../../../backup/moment.ts';
 import { DEFAULTS } from '../../../../backup/settings.ts';
 import { systemRoute } from '../../../kernel/core.ts';
+import { restoreHost } from '../../storage/raft/restore-from.ts';
 import { listBackups, settingsHandlers } from './backup-settings.ts';
 import { checkExactParameters } from './exact-parameters.ts';
 import { originOf } from './workflow.ts';
@@ -34,7 +35,7 @@ export const backupRoutes = [
       checkExactParameters('a restore', sysBackupRestore, request);
       const order = originOf({ caller, request });
       return {
-        data: await core.backups.restore(fields, caller, { order, seal: (behind) => core.seal.seal(behind) }),
+        data: await core.backups.restore(fields, caller, { order, ...restoreHost(core) }),
       };
     },
   }),

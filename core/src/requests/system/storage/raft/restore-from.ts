@@ -3,10 +3,14 @@
  * instead.
  */
 import { type ConversionStatus, STOP_THE_SOURCE } from '@holdfast/api/conversion-status';
+import { lockOf } from '../../../../backup/lock.ts';
+import { type RestoreFiles, type RestoreHost, restoreFiles } from '../../../../backup/unlock.ts';
 import { badRequest } from '../../../../base/refusal.ts';
 import { NO_CONTENT, type Request, type Response, warnedWith200 } from '../../../../model/logical/request.ts';
 import { mustChooseKeys, type RestoreOptions } from '../../../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../../../storage/archive/archive.ts';
+import { decrypted } from '../../../../storage/archive/encryption.ts';
+import { readState } from '../../../../storage/archive/read.ts';
 import type { ConversionControl, ConversionRequest } from '../../../kernel/conversions.ts';
 import type { Core, SystemContext } from '../../../kernel/core.ts';
 import { originOf } from '../../replication/dr/workflow.ts';
@@ -34,27 +38,45 @@ export async function restoreFrom(
   const file = uploadOf(request);
   const order = originOf({ caller, request });
   if ((await file.foreign?.()) === undefined) {
-    const { warnings, risks } = await core.replication.restore({
-      file: {
-        async read(take) {
-          const read = await file.read(take);
-          await core.backups.beforeRestore();
-          return read;
-        },
-      },
-      force,
-      keepsKeys,
-      revivesCredentials,
-      replacesOriginal,
-      order,
-      seal: (behind) => core.seal.seal(behind),
-    });
+    const choices = { force, keepsKeys, revivesCredentials, replacesOriginal, order };
+    const restored = await restoreFiles(core, await uploadedFiles(core, file), choices, restoreHost(core));
+    if (restored === undefined) return NO_CONTENT;
+    const { warnings, risks } = restored;
     // Vault's clients expect 204, and none of them sends keep_keys.
     return keepsKeys ? warnedWith200([...warnings, ...risks]) : warnedWith200(warnings, risks);
   }
   if (!force) throw badRequest(`${NEEDS_FORCE}. ${STOP_THE_SOURCE}`);
   await conversionsOf(core).start({ file, exclude: [], isDryRun: false, replacesOriginal, order });
   return NO_CONTENT;
+}
+
+/** What a restore does to the node: it seals it for the swap, or makes it wait for the key shares of the files. */
+export function restoreHost(core: Core): RestoreHost {
+  return {
+    seal: (behind) => core.seal.seal(behind),
+    awaitKeys: (restore) => conversionsOf(core).start(restore),
+  };
+}
+
+async function uploadedFiles(
+  { env: { crypto }, backups }: Core,
+  uploaded: ArchiveFile,
+): Promise<RestoreFiles> {
+  const lock = await lockOf(uploaded);
+  let file = uploaded;
+  return {
+    locks: lock ? [lock] : [],
+    async keepAll(keep) {
+      file = await keep(file);
+    },
+    async fill(staged, mac) {
+      const read = await decrypted(crypto, mac, file).read((state) =>
+        readState(staged, (message) => crypto.sha256(message), state),
+      );
+      await backups.beforeRestore();
+      return read;
+    },
+  };
 }
 
 /** Starts the conversion of an uploaded Vault or OpenBao snapshot, or its dry run. */

@@ -22,7 +22,6 @@ import type { Rebuild } from '../state.ts';
 import { staleSharesHint } from '../stored-shares.ts';
 import { collectKeyShares } from './credentials.ts';
 
-const RESTORE_MS_MAX = 24 * 3_600_000;
 const PROGRESS_MS = 10_000;
 
 /** Returns the static seal keys of both sites, because either may have taken the backup. */
@@ -87,7 +86,7 @@ async function sendRestore(
     path: `${DR}/backup/restore`,
     token: keys.rootToken,
     body,
-    timeoutMs: RESTORE_MS_MAX,
+    timeoutMs: Number.POSITIVE_INFINITY,
   };
   const earlier = rebuild.requested;
   rebuild.requested = time;
