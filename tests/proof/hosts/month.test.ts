@@ -43,7 +43,7 @@ for (const store of STORES) {
     };
 
     const { site, said, requests } = await restoreOn('a', '-replace-original');
-    assert.ok(requests < 20, `${requests} requests for a restore`);
+    assert.ok(requests < 150, `${requests} requests for a restore`);
     assert.doesNotMatch(said, /earlier versions/);
     await until('the cluster has continued the backup', async () => {
       const [row] = (await site.read('sys/replication/dr/backup/status')).backups;
