@@ -123,7 +123,8 @@ async function startSites(run: Run, distant: DistantBucket, month: Month): Promi
     for (const server of servers) server.keys = restored.keys;
     // A standby node seals itself when other data replaces its own.
     await pause(5000);
-    for (const server of servers) await server.unseal();
+    for (const server of servers)
+      if ((await server.client.json('GET', 'sys/seal-status')).sealed) await server.unseal();
   };
   await unseal(first);
   const primary = await first.active();
