@@ -53,6 +53,7 @@ export function knownFloods({ namespace, tokens }: Tenant): readonly Flood[] {
     path: `${namespace}/cubbyhole/${name}`,
   });
   const numbers = post('numbers', `${namespace}/transit/encrypt/x`, '1');
+  const headers = Array.from({ length: 1900 }, (_, n) => `X-${n}: ${'x'.repeat(16)}`);
   const unread = { token: tokens.default, delivery: 'never read', holdMs: 5000 } as const;
   return [
     { ...floodOf(numbers, '', 'pipelined', FULL), connections: 1, depth: 12 },
@@ -63,6 +64,7 @@ export function knownFloods({ namespace, tokens }: Tenant): readonly Flood[] {
     { ...unread, request: get('a long secret', 'x'), connections: 600, depth: 8 },
     { ...unread, request: get('a wide secret', 'wide'), connections: 600, depth: 2 },
     { ...unread, request: get('long names', '?list=true'), connections: 600, depth: 8 },
+    { ...unread, request: { ...get('many headers', 'none'), headers }, connections: 600, depth: 4 },
     { ...unread, request: get('a refusal', 'x'), token: '', connections: 200, depth: 3000, holdMs: 2000 },
   ];
 }

@@ -12,8 +12,10 @@ import {
 } from 'node:http';
 import { createServer as createHttps, Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { anonymous, Charge, type Charges } from '@holdfast/core/base/charge';
 import type { Clock, Log, Metrics } from '@holdfast/core/base/env';
+import { FairQueue } from '@holdfast/core/base/fair-queue';
 import { HTTP_HEAD_BYTES_MAX, HTTP_HEADERS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
 import type { ListenerConfig } from '../config/listener-stanza.ts';
@@ -330,12 +332,16 @@ type Waiting = ServerResponse & { _onPendingData?(bytes: number): void };
  * Requests that a client sends before it has the response to an earlier one (RFC 9112, 9.3.2). Node would start them all at once,
  * and keep their responses. Here they run one after the other, as in Go, and the connection is not read while they wait. Returns
  * the function that calls `serve` once all earlier responses of the request's connection are sent.
+ *
+ * A request with very many headers or a very long URL waits too, for an iteration of the event loop of its own. Each takes
+ * milliseconds to parse, and a thousand in one iteration would delay the other clients beyond the timeout of their handshake.
  */
 function takeTurns(
   charges: Charges,
   serve: (request: IncomingMessage, response: ServerResponse) => void,
 ): (request: IncomingMessage, response: Waiting) => void {
   const ofConnection = new WeakMap<Socket, Charge>();
+  const largeHeads = new FairQueue(1);
   const open = (socket: Socket): Charge => {
     const address = socket.remoteAddress ?? '';
     const charge = new Charge(charges, address);
@@ -345,11 +351,14 @@ function takeTurns(
     return charge;
   };
   return (request, response) => {
-    if (response.socket !== null) return serve(request, response);
+    const isLarge =
+      request.rawHeaders.length > 2 * USUAL_HEADERS_MAX || (request.url ?? '').length > USUAL_URL_MAX;
+    if (response.socket !== null && !isLarge) return serve(request, response);
     const { socket } = request;
     // Node parses all that one read has brought, which can be thousands of requests.
     const charge = ofConnection.getOrInsertComputed(socket, open);
-    const bytes = headBytes(request) + Math.min(Number(request.headers['content-length'] ?? 0), READ_BYTES);
+    const bodyBytes = isLarge ? READ_BYTES : Number(request.headers['content-length'] ?? 0);
+    const bytes = headBytes(request) + Math.min(bodyBytes, READ_BYTES);
     try {
       charge.add(bytes);
     } catch {
@@ -357,13 +366,23 @@ function takeTurns(
       return;
     }
     response._onPendingData?.(socket.writableHighWaterMark + 1);
-    response.once('socket', () => {
+    const start = () => {
       charge.add(-bytes);
       response._onPendingData?.(-socket.writableHighWaterMark - 1);
       serve(request, response);
-    });
+    };
+    const startAlone = () =>
+      void largeHeads.run(charge.owner, async () => {
+        await yieldToEventLoop();
+        if (!socket.destroyed) start();
+      });
+    if (response.socket === null) response.once('socket', isLarge ? startAlone : start);
+    else startAlone();
   };
 }
+
+const USUAL_HEADERS_MAX = 100;
+const USUAL_URL_MAX = 8192;
 
 /** The most that Node reads at once, and so buffers of a waiting body. */
 const READ_BYTES = 64 * 1024;
