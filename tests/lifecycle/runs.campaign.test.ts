@@ -22,7 +22,7 @@ const IN_PROOF: readonly Run[] = [
     'raft-dr',
     58,
     1000,
-    'arm:1,diagnose:1,export:1,export:2,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46',
+    'arm:1,diagnose:1,export:1,export:2,backup:1,rotate:35,step-down:52,snapshot:6,rotate-root:1,switchover:48,restore-snapshot:46,failover:66,replace-disk:71,damage-member:1,follow:46,recover:1,backup:2',
   ),
   run(
     'single',
@@ -32,6 +32,7 @@ const IN_PROOF: readonly Run[] = [
   ),
   run('production', 76, 100, 'rebuild-site:1,rekey:3,failover:66,rebuild-site:2,switchover:48'),
   run('raft-upgrade', 1, 100, 'upgrade:1,switchover:2,upgrade:3,step-down:4,rotate:5,roll-back:6'),
+  run('growing', 1, 100, 'backup:1,recover:1,switchover:48,restore-backup:67'),
   run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'rotate-root:7,diagnose:1,restart-one:67,remove:6,restart-all:4'),
 ];
