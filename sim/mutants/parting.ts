@@ -70,6 +70,14 @@ export const PARTING_MUTANTS: readonly Mutant[] = [
     profile: 'shared-backups',
   },
   {
+    name: 'a-merge-spans-a-fork',
+    file: 'backup/merge-plan.ts',
+    find: 'if (!isMergeable(file, branch)) joints.add(',
+    replace: 'if (file.from === undefined) joints.add(',
+    breaks: "a merge replaces the file on which the other cluster's files build",
+    profile: 'merged-backups',
+  },
+  {
     name: 'a-departure-continues-the-history',
     file: 'replication/dr/commands/disable.ts',
     find: "'departure'",

@@ -35,7 +35,7 @@ import {
   until,
   updatePrimary,
 } from './actors/operator.ts';
-import { PARTINGS, rehearse, shareBackups } from './actors/parting.ts';
+import { mergeBackups, PARTINGS, rehearse, shareBackups } from './actors/parting.ts';
 import { crashInitialSync, crashRestore } from './actors/raft/sites.ts';
 import {
   type Crashed,
@@ -559,6 +559,12 @@ export const PROFILES: Readonly<Record<string, Profile>> = {
     about: `two clusters share a backup directory after they have parted: ${PARTINGS.length} seeds in a row try every way`,
     scenario: { ...PARTING, clusters: 2 },
     story: shareBackups,
+  },
+  'merged-backups': {
+    about: 'two clusters that have parted merge the incremental backups in their shared directory',
+    scenario: { ...PARTING, clusters: 2, clients: 1, thinkMs: 800 },
+    worlds: FEW_WORLDS,
+    story: mergeBackups,
   },
   'lost-policy': {
     about: 'a failover loses nothing but the change of one policy',

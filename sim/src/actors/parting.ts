@@ -1,4 +1,5 @@
 /** Stories in which two clusters go on from the same data. R62 and R63 judge them. */
+import type { BackupStatus } from '@holdfast/api/backup';
 import { dataOf } from '../world/api.ts';
 import type { Machine } from '../world/machine.ts';
 import { ROTATED_MOUNTS } from '../world/password-service.ts';
@@ -20,6 +21,9 @@ const SCHEDULE = {
   retain: 1,
 };
 const LOADS = 8;
+/** Replaced files are deleted 70 intervals after their merged file's end. */
+const MERGES_MS = 110_000;
+const MERGED_FILES_MAX = 90;
 
 /** The ways in which a secondary, or a new server in its place, begins to serve beside a primary that it cannot reach. */
 export const PARTINGS: readonly ((world: World, machine: Machine, backup: Backup) => Promise<unknown>)[] = [
@@ -34,9 +38,9 @@ export const PARTINGS: readonly ((world: World, machine: Machine, backup: Backup
 ];
 
 /** Both clusters keep their schedule and their directory, and now and then load their latest backup. */
-export async function shareBackups(world: World, random: Random): Promise<void> {
+export async function shareBackups(world: World, random: Random, schedule = SCHEDULE): Promise<void> {
   const [a, b] = two(world);
-  const backup = await startBackups(world, random, a);
+  const backup = await startBackups(world, random, a, schedule);
   cut(world, a, b, false);
   await world.scheduler.sleep(random.between(0, 2500));
   if (random.chance(0.3)) a.crash(true);
@@ -55,6 +59,27 @@ export async function shareBackups(world: World, random: Random): Promise<void> 
     await mustSend(machine, 'delete', path);
   }
   if (!world.injected.has('backup loaded')) world.violate('R63', 'no cluster could load its backup');
+}
+
+/** The same for long enough that both merge their files, and delete the replaced ones. Neither may lose a restorable time. */
+export async function mergeBackups(world: World, random: Random): Promise<void> {
+  await shareBackups(world, random, { ...SCHEDULE, interval: random.between(20, 50), retain: 100 });
+  await world.scheduler.sleep(MERGES_MS);
+  for (const machine of two(world)) {
+    const { backups = [] } = dataOf(
+      await send(machine, 'read', `${DR}/backup/status`),
+    ) as Partial<BackupStatus>;
+    for (const { gaps, files, recovery_window } of backups) {
+      const losses = [
+        ...gaps,
+        ...(recovery_window?.lost.filter(({ cause }) => cause === 'missing-files') ?? []),
+      ];
+      if (losses.length > 0)
+        world.violate('R63', `${machine.name} has lost backups: ${JSON.stringify(losses)}`);
+      if (files > MERGED_FILES_MAX)
+        world.violate('R63', `${machine.name} has ${files} files, and does not merge them`);
+    }
+  }
 }
 
 /** The copy has a backup schedule, a leased account, rotated passwords and logins of its original, and is asked to change them. */
@@ -87,8 +112,13 @@ export async function rehearse(world: World, random: Random): Promise<void> {
 }
 
 /** Returns a snapshot from a time when the directory has some files. */
-async function startBackups(world: World, random: Random, primary: Machine): Promise<Backup> {
-  await mustSend(primary, 'update', `${DR}/backup/config/shared`, SCHEDULE);
+async function startBackups(
+  world: World,
+  random: Random,
+  primary: Machine,
+  schedule = SCHEDULE,
+): Promise<Backup> {
+  await mustSend(primary, 'update', `${DR}/backup/config/shared`, schedule);
   await world.scheduler.sleep(random.between(1500, 4000));
   const backup = await backUp(world, primary);
   if (backup === undefined) throw new Error('there is no snapshot to restore');
