@@ -147,7 +147,7 @@ test('external services that misbehave', { concurrency: true }, async (t) => {
         };
         return new Bucket(mergeSettings(DEFAULTS, { ...given, aws_s3_endpoint }), NEVER).list('', '');
       },
-      gives: [{ name: 'a', bytes: 1 }],
+      gives: { files: [{ name: 'a', bytes: 1 }], isTruncated: false },
       throttle: { status: 503, body: '<Error><Code>SlowDown</Code></Error>' },
       outage: Outage,
     },
