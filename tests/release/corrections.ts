@@ -42,6 +42,7 @@ const BREAKS: readonly Break[] = [
   },
   { change: /.*operator dr verdict.*/, step: '`operator dr verdict`' },
   { change: /declarations: lost flag -since of operator dr backup changes/, step: '`-since`' },
+  { change: /.* snapshot inspect .*: value of \.StatsKV\[\]\.Name: .*/, step: 'Do not read key counts' },
 ];
 
 export const ACCEPTED: Accepted = {

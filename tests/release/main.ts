@@ -3,11 +3,11 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { argumentsOf } from '../../tools/arguments.ts';
 import { ROOT } from '../../tools/layers.ts';
-import { must, needPrograms, needRoot } from '../../tools/need.ts';
+import { must, needPackagesOf, needPrograms, needRoot } from '../../tools/need.ts';
 import { buildOf } from '../chaos/other-build.ts';
 import { compareCommands } from './commands.ts';
 import { Comparison } from './comparison.ts';
@@ -43,6 +43,8 @@ function isolate(): number {
   needPrograms('git', 'ip', 'script', 'unshare', 'redis-server', '/usr/sbin/slapd');
   if (must('git', ['-C', ROOT, 'rev-parse', '--is-shallow-repository']).trim() === 'true')
     must('git', ['-C', ROOT, 'fetch', '--quiet', '--unshallow']);
+  // No registry can be reached from inside.
+  for (const revision of [LAST_RELEASE, values.build]) if (!isAbsolute(revision)) needPackagesOf(revision);
   return spawnSync('unshare', ['--net', ...process.argv, '--isolated'], { stdio: 'inherit' }).status ?? 1;
 }
 
