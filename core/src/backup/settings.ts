@@ -142,7 +142,7 @@ export function settingsToStore(before: Settings, given: GivenSettings): Setting
     keys.aws_session_token || keys.aws_access_key_id?.startsWith('ASIA');
   if (isTemporary(given)) {
     throw badRequest(
-      "these AWS credentials are temporary, so the backups would fail once they expire: give long-term keys, or none to use the hosts' own credentials. The CLI sends those in AWS_ACCESS_KEY_ID and AWS_SESSION_TOKEN, so unset them",
+      "these AWS credentials are temporary, so the backups would fail once they expire: give long-term keys, or none to use the hosts' own credentials. For that, unset AWS_ACCESS_KEY_ID in the shell of the CLI",
     );
   }
   const dropsKeys = isTemporary(before) || given.aws_access_key_id === '';

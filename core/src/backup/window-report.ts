@@ -53,6 +53,9 @@ const CAUSES: Readonly<Record<WindowLossCause, { readonly cause: string; readonl
   },
 };
 
+const IN_VERSIONS =
+  'If the destination is a bucket with versions, a restore still finds the files: "holdfast operator dr backup list" shows what it can restore.';
+
 const LACKS_KEYS: WindowWarning = {
   kind: 'keys',
   message: 'The backup does not have the last sys/rekey, so on a new server only the old key shares open it.',
@@ -124,7 +127,8 @@ function lossWarnings(losses: readonly Loss[]): readonly WindowWarning[] {
     losses.length > 1
       ? ` Earlier periods that are lost too: ${losses.length - 1}, from ${rfc3339((losses[0] ?? newest).from)} on.`
       : '';
-  const remedy = `${lossRemedy(newest)}. To accept the loss, run "holdfast operator dr backup run -accept-window".`;
+  const versions = ['damage', 'missing-files'].includes(newest.cause) ? ` ${IN_VERSIONS}` : '';
+  const remedy = `${lossRemedy(newest)}.${versions} To accept the loss, run "holdfast operator dr backup run -accept-window".`;
   return [{ kind: 'shrunk', message: lossText(newest) + others, remedy }];
 }
 

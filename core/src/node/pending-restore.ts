@@ -31,7 +31,7 @@ const NOTICED_MS = 2 * NODE_ECHO_MS;
 const POLL_MS = 50;
 
 const ABANDONED =
-  'the restore was abandoned, because the active node stopped or changed. The former data is unchanged, and its keys and tokens apply. Restore the snapshot again';
+  'the restore was abandoned, because the active node stopped or changed. The former data is unchanged, and its keys and tokens apply. Unseal with those if needed, and restore again';
 const UNKNOWN =
   'this node restarted during a restore, and does not know its outcome. Do not restore again before you have read the status of the active node. If the restore has completed, the keys of the source apply once this node has caught up. If every node has restarted and reports this, unseal with the former keys';
 

@@ -39,7 +39,7 @@ test('the former data stays until the right key shares arrive, and a cancellatio
   const site = await start();
   assert.partialDeepStrictEqual(await restore(site), { sealed: true, awaits_keys: true });
   await assert.rejects(valueOn(site, site.keys), /503/);
-  await assert.rejects(site.call('POST', 'sys/unseal', { key: site.keys.key }), /not among the unseal keys/);
+  await assert.rejects(site.call('POST', 'sys/unseal', { key: site.keys.key }), /not among the key shares/);
   await site.call('DELETE', 'sys/storage/raft/conversion');
   assert.equal(await valueOn(site, site.keys), 'former');
   await restore(site);

@@ -18,5 +18,5 @@ export async function awaitsKeysText(client: Client, program: string): Promise<s
   const status = await client.json('GET', 'sys/seal-status').catch(() => undefined);
   const restore = mapOf(status?.get('restore'));
   if (!restore.has('state') || restore.get('state') === 'failed') return undefined;
-  return `The server is sealed: ${textOf(restore.get('message'))}. Submit the keys with "${program} operator unseal", and do not restart the server before. Until then the former data is unchanged, and "${program} operator raft snapshot restore -cancel" serves it again.`;
+  return `The server is sealed: ${textOf(restore.get('message'))}. Submit the keys with "${program} operator unseal", and do not restart the server before. Until then the former data is unchanged, and "${program} operator raft snapshot restore -cancel" with one of its tokens serves it again.`;
 }

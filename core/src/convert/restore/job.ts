@@ -32,6 +32,8 @@ export interface KeyCollector {
   wanted(): RequiredKeys | undefined;
   /** Submits a share, one call at a time. After `wrong`, the same keys are needed from the start. */
   submit(share: Bytes, wanted: RequiredKeys): Promise<'counted' | 'wrong' | 'opened'>;
+  /** Throws Refusal 400 for a share that is known to be wrong by itself. The others stay. */
+  admit?(share: Bytes): void;
   reset(): void;
   /** Resolves if a key service opens the snapshot before the shares do. */
   opensByItself?(signal: Signal): Promise<void>;
@@ -241,6 +243,7 @@ export class Job {
     const wanted = state.kind === 'awaiting-keys' ? state.keys.wanted() : undefined;
     if (state.kind !== 'awaiting-keys' || wanted === undefined || this.signal.aborted) return false;
     const { keys, opened, changed } = state;
+    if (share !== 'reset') keys.admit?.(share);
     let result: Awaited<ReturnType<KeyCollector['submit']>> = 'counted';
     try {
       if (share === 'reset') keys.reset();

@@ -12,11 +12,12 @@ import { assert } from '../../base/assert.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
 import type { Signal } from '../../base/env.ts';
 import { paceOf } from '../../base/pace.ts';
-import { Refusal } from '../../base/refusal.ts';
+import { badRequest, Refusal } from '../../base/refusal.ts';
 import { strictRefusal } from '../../replication/dr/commands/restore.ts';
 import type { ArchiveFile } from '../../storage/archive/archive.ts';
 import type { LineageMac } from '../../storage/archive/encryption.ts';
 import type { Ledger } from '../../storage/ledger/ledger.ts';
+import { fingerprint, hasFingerprint } from '../../storage/seal/seal-config.ts';
 import { readSealEntries } from '../../storage/seal/seal-entries.ts';
 import { quorumOf } from '../../storage/seal/sealed-root-key.ts';
 import { UncheckedShares } from '../../storage/seal/unchecked-shares.ts';
@@ -117,6 +118,15 @@ class LockKeys implements KeyCollector {
     const { config, wrappedRootKey } = this.#lock;
     const [kind, progress] = [wrappedRootKey ? 'recovery' : 'unseal', this.#collected.progress()] as const;
     return { kind, shares: config.shares, threshold: config.threshold, progress };
+  }
+
+  admit(share: Bytes): void {
+    const { config } = this.#lock;
+    if (
+      config.keyFingerprint === undefined &&
+      !hasFingerprint(config, fingerprint(this.#deps.core.env.crypto, share))
+    )
+      throw badRequest(TEXT.foreignKey);
   }
 
   async submit(share: Bytes, { threshold }: RequiredKeys): Promise<'counted' | 'wrong' | 'opened'> {

@@ -29,6 +29,7 @@ export const TEXT = {
   tooLate: 'the data is being installed, so the restore can no longer be cancelled',
   wrongKeys: (keys: RequiredKeys) =>
     `invalid key: at least one of the submitted keys is not among ${keysName({ kind: keys.kind })}. Submit ${keys.threshold} of them again`,
+  foreignKey: 'invalid key: it is not among the key shares of the restore point. The keys so far still count',
   rekeyed:
     'the key shares were replaced close to the restored time: choose a time before or after that rekey',
   noRecoveryKeys:

@@ -88,7 +88,8 @@ export async function splitArguments(
     'Failed to parse K=V data',
     'settings',
   );
-  const fields = { ...destinationOf(call, url.trim()), ...Object.fromEntries(settings) };
+  const given = Object.fromEntries(settings);
+  const fields = { ...destinationOf(call, url.trim(), 'aws_access_key_id' in given), ...given };
   return { names: call.args.filter((arg) => !isSetting(arg)), fields };
 }
 
@@ -141,9 +142,9 @@ function nameCovering({ terminal }: BaseCall, backups: readonly BackupRow[], tim
 
 /**
  * Returns the fields of a destination. A bucket's keys come from the AWS CLI's environment variables, so that they appear in no
- * argument.
+ * argument, unless the command `hasKeys` among its settings.
  */
-function destinationOf({ host: { env } }: BaseCall, url: string): Struct {
+function destinationOf({ host: { env } }: BaseCall, url: string, hasKeys: boolean): Struct {
   if (url === '') return {};
   const [, bucket, prefix] = /^s3:\/\/([^/]*)\/?(.*)$/i.exec(url) ?? [];
   if (bucket === undefined) {
@@ -157,10 +158,11 @@ function destinationOf({ host: { env } }: BaseCall, url: string): Struct {
     path_prefix: prefix,
     aws_s3_endpoint: env['AWS_ENDPOINT_URL_S3'] || env['AWS_ENDPOINT_URL'] || undefined,
     aws_s3_region: env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || undefined,
-    ...(env['AWS_ACCESS_KEY_ID'] && {
-      aws_access_key_id: env['AWS_ACCESS_KEY_ID'],
-      aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'],
-      aws_session_token: env['AWS_SESSION_TOKEN'] ?? '',
-    }),
+    ...(!hasKeys &&
+      env['AWS_ACCESS_KEY_ID'] && {
+        aws_access_key_id: env['AWS_ACCESS_KEY_ID'],
+        aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'],
+        aws_session_token: env['AWS_SESSION_TOKEN'] ?? '',
+      }),
   };
 }
