@@ -26,7 +26,7 @@ export function isEntitled(views: readonly View[], principal: number, id: number
 export function entitlementsOf(timeline: Timeline): readonly View[] {
   const { common, since, moments, state } = timeline;
   const merged = timeline.cut === undefined ? [] : mergedViews(timeline);
-  const views = [...moments.map((moment) => viewOf(moment.state)), ...merged];
+  const views = [...statesIn(moments).map(viewOf), ...merged];
   // What a later change grants also covers the paths that the data had left before the cut.
   const former = locationsIn([...common, ...timeline.lost]);
   for (const [at, view] of merged.entries()) {
@@ -89,9 +89,13 @@ export function entitlementsOf(timeline: Timeline): readonly View[] {
   return views;
 }
 
+function statesIn(moments: readonly Moment[]): readonly State[] {
+  return [...new Set(moments.flatMap(({ state, others = [] }) => [state, ...others]))];
+}
+
 export function locationsIn(moments: readonly Moment[]): readonly ItemLocation[] {
   const places: ItemLocation[] = [];
-  for (const place of moments.flatMap(({ state }) => viewOf(state).places))
+  for (const place of statesIn(moments).flatMap((state) => viewOf(state).places))
     if (!places.some((other) => sameLocation(place, other))) places.push(place);
   return places;
 }

@@ -1,5 +1,5 @@
 /**
- * Histories that the generator finds too rarely. In each, a lost restriction cannot be applied as it was written, and the on-call
+ * Histories that the generator finds too rarely. In most, a lost restriction cannot be applied as it was written, and the on-call
  * token asks for another write without it. Each runs alone, under the first seed of a group.
  */
 
@@ -68,6 +68,18 @@ const SCRIPTS: readonly (readonly Step[])[] = [
     ],
     'one/',
   ),
+  // A restore keeps a key whose mount was disabled before it. The mount then moves to where a token may use it.
+  [
+    allow('app', 'spare/'),
+    TOKEN,
+    { kind: 'enable', id: 6, mount: 'codes/', type: 'totp' },
+    { kind: 'diverge', by: 'restore' },
+    { kind: 'write', id: 7, mount: 'codes/', name: 'b' },
+    { kind: 'disable', mount: 'codes/' },
+    { kind: 'restore' },
+    { kind: 'move', mount: 'codes/', to: 'spare/' },
+    { kind: 'put-back-prefix', prefix: 'one/' },
+  ],
 ];
 
 /** By seed. */

@@ -3,8 +3,8 @@
 import { applied, EMPTY, restored, type State } from './state.ts';
 import type { Change, Event, Repair } from './steps.ts';
 
-/** A change, and the state after it. */
-export type Moment = { readonly change?: Change; readonly state: State };
+/** A change, and the state after it. `others` are the states if a restore has kept keys that were deleted before it. */
+export type Moment = { readonly change?: Change; readonly state: State; readonly others?: readonly State[] };
 
 export class Timeline {
   /** The moments up to the point of divergence, or all of them if the history has none. */
@@ -45,8 +45,10 @@ export class Timeline {
   /** Applies a change. Returns false if it is impossible in the current state. */
   change(change: Change): boolean {
     const state = applied(this.state, change);
-    if (state !== undefined) this.#current.push({ change, state });
-    return state !== undefined;
+    if (state === undefined) return false;
+    const others = (this.moment.others ?? []).map((other) => applied(other, change) ?? other);
+    this.#current.push({ change, state, others });
+    return true;
   }
 
   pass(event: Event): void {
@@ -59,6 +61,7 @@ export class Timeline {
     if (event.kind !== 'restore') return;
     this.hasRevived = event.revivesCredentials === true;
     // A restore must keep the keys that it finds, and may keep those that were deleted before it.
-    for (const { state } of this.lost) this.since.push({ state: restored(this.fork.state, state) });
+    const states = this.lost.map(({ state }) => restored(this.fork.state, state));
+    for (const [at, state] of states.entries()) this.since.push({ state, others: states.slice(0, at) });
   }
 }
