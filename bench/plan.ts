@@ -36,7 +36,7 @@ Runs the named measurements or groups; by default the group "targets", which inc
   --peer PROGRAM    a server in the place of OpenBao or Vault, such as another version of Holdfast
   --only TEXT       in a measurement with several cases, only those that have this text in their name
   --profile FOLDER  keeps a CPU profile of each Holdfast server that stops cleanly
-  --limit SECONDS   gives up a measurement after this time, its preparation aside (default: 3600)
+  --limit SECONDS   gives up a measurement after this time, its preparation aside (default: 7200)
   --tiny            the smallest sizes: shows that a measurement works, and judges no target
 
 Sizes take 5000, 200k or 1m. A list such as 200k,1m runs the measurement once for each.
@@ -87,7 +87,7 @@ export function planOf(args: readonly string[], cwd: string): Plan {
     },
     json: path(values.json) ?? join(data, 'results.json'),
     svg: path(values.svg),
-    limitS: Math.min(countOf('limit', values.limit ?? '3600'), LIMIT_S_MAX),
+    limitS: Math.min(countOf('limit', values.limit ?? '7200'), LIMIT_S_MAX),
   };
 }
 
