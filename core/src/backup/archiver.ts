@@ -35,7 +35,7 @@ import {
 import { gapText, missingText } from './gap.ts';
 import { ancestryOf, currentBranch, deletable, ownFiles } from './history.ts';
 import { Listing } from './listing.ts';
-import { firstLevel, isWithin } from './merge-plan.ts';
+import { firstLevel, isCoveredBy } from './merge-plan.ts';
 import type { Settings } from './settings.ts';
 
 /** Receives the fraction of a task that is done, from 0 to 1. */
@@ -335,9 +335,7 @@ export class Archiver {
     }
     // Without their merged file, the files that it has replaced would count as a gap.
     const merged = expired.filter(({ level }) => level);
-    const replaced = this.redundant.filter((file) =>
-      merged.some((one) => file.time <= one.time && isWithin(file, one)),
-    );
+    const replaced = this.redundant.filter((file) => merged.some((one) => isCoveredBy(file, one)));
     await this.delete([...replaced, ...expired]);
   }
 

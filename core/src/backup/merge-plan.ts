@@ -107,6 +107,11 @@ export function isWithin(file: BackupFile, { branch, level = 0, from = '', to }:
   return isLower && indexOf(from) <= indexOf(file.from ?? '') && indexOf(file.to) <= indexOf(to);
 }
 
+/** Whether `file` is within `merged`, and was written before it ended. Only such a file is deleted because of `merged`. */
+export function isCoveredBy(file: BackupFile, merged: BackupFile): boolean {
+  return file.time <= merged.time && isWithin(file, merged);
+}
+
 export function isSound({ isDamaged, isCorrupt }: BackupFile): boolean {
   return !isDamaged && !isCorrupt;
 }

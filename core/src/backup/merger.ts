@@ -24,7 +24,7 @@ import { type BackupFile, indexOf, type Point, pointOf } from './file-name.ts';
 import { type ReadListener, readVerified, withReports } from './fill.ts';
 import { ancestryOf, currentBranch } from './history.ts';
 import { type Lock, lockOf, opensAlike } from './lock.ts';
-import { graceMs, isSound, isWithin, type Merge, nextMerge } from './merge-plan.ts';
+import { graceMs, isCoveredBy, isSound, type Merge, nextMerge } from './merge-plan.ts';
 import type { Settings } from './settings.ts';
 
 type TimedRecord = EncodedRecord & { readonly time: number };
@@ -92,9 +92,7 @@ export class Merger {
 
   /** The redundant files whose names lie within the WAL range of `merged`. */
   #within(merged: BackupFile): readonly BackupFile[] {
-    return this.#archiver.redundant.filter(
-      (file) => file.time <= merged.time && isWithin(file, merged) && !this.#kept.has(file.name),
-    );
+    return this.#archiver.redundant.filter((file) => isCoveredBy(file, merged) && !this.#kept.has(file.name));
   }
 
   async #merge({ files, level }: Merge): Promise<void> {
