@@ -131,3 +131,19 @@ test('the files that a later branch builds on are not replaced', async () => {
   const { files, redundant, catalog } = await read();
   assert.deepEqual([redundant.length, files.filter((file) => !catalog.isRestorable(file))], [15, []]);
 });
+
+test('a listing that jumps still has the files that a later branch builds on', async () => {
+  const { full, incremental, read, timeOf } = destinationOf(2400);
+  full(0);
+  for (let at = 0; at < 2400; at++) incremental(at, at + 1, 0);
+  for (let at = 0; at < 2400; at += 60) incremental(at, at + 60, 1);
+  incremental(0, DAY, 2);
+  incremental(1245, 2400, 0, { history: lineage, id: 'bbbbbbbb', start: timeOf(2399) });
+  const { files, redundant, catalog } = await read();
+  assert.deepEqual(
+    files.filter((file) => !catalog.isRestorable(file)),
+    [],
+  );
+  assert.equal(files.filter(({ level, branch }) => level === 0 && branch.id === OWN.id).length, 45);
+  assert.ok(redundant.every(({ name }) => !files.some((file) => file.name === name)));
+});

@@ -11,7 +11,7 @@ import { mapPaced, type Pace, paceOf } from '../base/pace.ts';
 import { isFarFuture } from '../base/steady-clock.ts';
 import type { BackupDeps, Destination, StoredFile } from './deps.ts';
 import { type BackupFile, fileNameParser, indexOf, looseKey, loosePrefix } from './file-name.ts';
-import { isSound, mergedAway } from './merge-plan.ts';
+import { isSound, isWithin, mergedAway } from './merge-plan.ts';
 import { stampOf } from './moment.ts';
 
 export type Listed = {
@@ -133,7 +133,15 @@ export class Listing {
       const jump = last && until !== undefined && looseKey(this.#prefix, last, until);
       page = await list(loosePrefix(this.#prefix), jump && jump > page.end ? jump : page.end);
     }
-    return { loose: [...loose, ...page.files], skipped };
+    loose.push(...page.files);
+    if (page === first) return { loose, skipped };
+    const byName = new Map(loose.map((file) => [file.name, file]));
+    for (const merged of forkedMerges([...dated, ...loose])) {
+      const after = looseKey(this.#prefix, merged, indexOf(merged.from ?? ''));
+      for (const file of (await list(loosePrefix(this.#prefix), after)).files)
+        if (isWithin(file, merged)) byName.set(file.name, file);
+    }
+    return { loose: [...byName.values()], skipped: skipped.filter(({ name }) => !byName.has(name)) };
   }
 }
 
@@ -143,6 +151,19 @@ type List = (prefix: string, after: string) => Promise<Page>;
 
 function between(files: readonly BackupFile[], after: string, last: string): readonly BackupFile[] {
   return files.filter(({ name }) => after < name && name <= last);
+}
+
+/** The merged files of the first level amid which another branch begins. That branch needs their loose files. */
+function forkedMerges(files: readonly BackupFile[]): readonly BackupFile[] {
+  const starts = new Map<string, number>();
+  for (const { branch, from } of files)
+    if (from)
+      starts.set(branch.id, Math.min(indexOf(from), starts.get(branch.id) ?? Number.POSITIVE_INFINITY));
+  return files.filter(
+    ({ level, branch, from = '', to }) =>
+      level === 1 &&
+      starts.entries().some(([id, at]) => id !== branch.id && indexOf(from) < at && at < indexOf(to)),
+  );
 }
 
 /** Returns a function that gives, for a loose file amid merged files of its branch, the WAL index at which those end. */

@@ -83,8 +83,17 @@ export function mergedAway(files: readonly BackupFile[]): ReadonlySet<BackupFile
   const leveled = files.filter(({ level }) => level !== undefined);
   const endingAt = Map.groupBy(leveled, ({ to }) => to);
   const jointsByBranch = new Map<string, ReadonlySet<Point>>();
+  /** A joint amid a merged file is reached from the start of that file, which is then a joint too. */
+  const jointsWithStarts = (branch: Branch) => {
+    const joints = jointsOf(files, branch);
+    for (const file of [...joints].flatMap((point) => endingAt.get(point) ?? [])) {
+      const around = merged.find((one) => one.level === 1 && one.to !== file.to && isWithin(file, one));
+      if (around?.from && isMergeable(file, branch)) joints.add(around.from);
+    }
+    return joints;
+  };
   for (const { branch, from: start = '', to: end, time, level = 0 } of merged) {
-    const joints = jointsByBranch.getOrInsertComputed(branch.id, () => jointsOf(files, branch));
+    const joints = jointsByBranch.getOrInsertComputed(branch.id, () => jointsWithStarts(branch));
     const points = new Set([end]);
     for (const point of points) {
       for (const file of endingAt.get(point) ?? []) {
