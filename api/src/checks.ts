@@ -23,6 +23,7 @@ export const DISK = check('disk', 'disk-filling', 'writes-refused');
 export const CERTIFICATE = check('certificate', 'certificate', 'certificate-expired');
 export const AUDIT = check('audit', 'audit', 'no-audit-device');
 export const CLUSTER_PORT = check('cluster-port', 'not-ready');
+export const WAY_BACK = CLUSTER_PORT.of('way back');
 export const STORAGE = check('storage', 'commits');
 export const RAFT = check('storage', 'node-down').of('raft');
 export const DRILL = check('drill', 'drill-due');

@@ -169,6 +169,7 @@ function coreConfig(
   return {
     apiAddress: start.apiAddr,
     clusterAddress: start.disableClustering ? '' : start.clusterAddr,
+    siteAddress: start.disableClustering ? undefined : start.siteAddr,
     clusterName: start.clusterName,
     defaultLeaseTtlMs: start.defaultLeaseTtlMs,
     maxLeaseTtlMs: start.maxLeaseTtlMs,

@@ -12,7 +12,7 @@ export const CLUSTER_ADDR = {
     type: 'string',
     default: '',
     description:
-      'Address (host:port) at which secondaries reach this cluster, when it differs from cluster_addr: a load balancer that passes TCP through, for example.',
+      'Address (host:port) at which secondaries reach this cluster, when it differs from site_addr or cluster_addr: a load balancer that passes TCP through, for example.',
   },
 } as const satisfies Record<string, Field>;
 
@@ -128,7 +128,7 @@ export const sysReplicationDrPrimaryEnable = declareSys({
   path: 'replication/dr/primary/enable',
   synopsis: 'Makes this cluster the primary of a new DR replication set.',
   description: `The replication set gets its own ID and CA. Nothing else changes for clients. Create a
-token for each secondary afterwards.`,
+token for each secondary afterwards. On a serving primary, another primary_cluster_addr replaces the one that it advertises.`,
   fields: CLUSTER_ADDR,
   operations: { update: { summary: 'Enable DR replication as a primary.', ...CONTROL } },
 });

@@ -20,6 +20,11 @@ from the Raft cluster. Query parameters replace each status. The body also has t
       ...HEALTH_CODE,
       description: 'A performance standby node returns the status of an active node.',
     },
+    ready: {
+      ...HEALTH_CODE,
+      description:
+        'Set to true for a readiness probe: 200 if this node is active or can take over, in any DR role, and otherwise 503.',
+    },
     faults: {
       ...HEALTH_CODE,
       description: 'Set to true to list the alert conditions of this node by name, for `operator dr status`.',

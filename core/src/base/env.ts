@@ -78,6 +78,8 @@ export type Env = {
   readonly metrics: Metrics;
   /** The names of the alert conditions that the metrics show now. Absent where metrics cannot be read. */
   readonly faults?: () => readonly string[];
+  /** Whether this uninitialized node is the one through which an operator initializes a site that is behind a service. */
+  readonly awaitsInitialization?: () => boolean;
   /** Divides the node's time between client requests and background work. */
   readonly budget: BackgroundBudget;
   /** The main thread's budgets for the memory and the steps of requests. Absent where no client connects. */

@@ -332,6 +332,7 @@ export class RaftNodes extends SeveralNodes {
       },
       confirmQuorum: async () => withQuorum(machine, undefined),
       isVoter: () => raft.voters().includes(id),
+      awaitsVote: () => raft.awaitsVote(id),
       setActive: () => undefined,
       quorumLost: () => (machine.hasQuorum ? closed.promise : Promise.resolve()),
       close: async () => closed.resolve(),

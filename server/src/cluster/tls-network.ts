@@ -13,6 +13,7 @@ import {
   type ReplicationNetwork,
   type TlsMaterial,
   UnknownAuthority,
+  WAY_BACK_ALPN,
 } from '@holdfast/core/replication/link/network';
 import { dialTls } from '../outside/dial.ts';
 import { caHint, clusterTls, NO_PROTOCOL, reasonOf } from './credentials.ts';
@@ -22,13 +23,17 @@ import type { ClusterPort, Service } from './port.ts';
 /** The TLS server name that selects the primary's service. */
 export const PRIMARY_NAME = 'primary.replication.holdfast.internal';
 const SUCCESSOR_NAME = 'successor.replication.holdfast.internal';
-const PERFORMANCE_NAME = 'performance.replication.holdfast.internal';
+/** The server names of the other protocols. */
+const NAMES = new Map([
+  [PERFORMANCE_ALPN, 'performance.replication.holdfast.internal'],
+  [WAY_BACK_ALPN, 'way-back.replication.holdfast.internal'],
+]);
 const TLS_RECORD_BYTES = 16 * 1024;
 const OTHER_CA = /^(?:SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_SIGNATURE_FAILURE)$/;
 
-/** The TLS server name for a replication protocol: that of performance replication, or else that of the DR primary. */
+/** The TLS server name for a replication protocol. */
 export function serverNameOf(alpn: string): string {
-  return alpn === PERFORMANCE_ALPN ? PERFORMANCE_NAME : PRIMARY_NAME;
+  return NAMES.get(alpn) ?? PRIMARY_NAME;
 }
 
 /**
@@ -53,7 +58,7 @@ export function tlsNetwork(port: ClusterPort, requests?: Omit<Service, 'material
           take(new FrameSocket(socket, from, certificate, REQUEST_FRAME_BYTES_MAX));
         },
       });
-      if (alpn === PERFORMANCE_ALPN) return port.serve([service(PERFORMANCE_NAME, material, accept)]);
+      if (NAMES.has(alpn)) return port.serve([service(serverNameOf(alpn), material, accept)]);
       return port.serve([
         { ...service(PRIMARY_NAME, material, accept), unnamed: true },
         ...(requests === undefined ? [] : [{ ...requests, material }]),

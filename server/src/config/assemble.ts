@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 import { didYouMean } from '@holdfast/api/suggest';
 import { messageOf, parseBool } from '@holdfast/api/values';
 import { assert } from '@holdfast/core/base/assert';
+import { dialAddress, shownAddress } from '@holdfast/core/replication/link/enroll/address';
 import { LOG_FORMATS, LOG_LEVELS, parseLogFormat, parseLogLevel } from '../process/log-line.ts';
 import { CLUSTER_PORT, hostPortText, parseHostPort, sameSocket } from './address.ts';
 import { fillAddressTemplate } from './address-template.ts';
@@ -234,7 +235,7 @@ function addressesOf(
   settings: Settings,
   environment: Environment,
   findings: Findings,
-): Pick<ServerConfig, 'apiAddr' | 'clusterAddr' | 'publicAddr'> {
+): Pick<ServerConfig, 'apiAddr' | 'clusterAddr' | 'siteAddr' | 'publicAddr'> {
   const read = (
     variables: readonly string[],
     setting: string,
@@ -270,7 +271,31 @@ function addressesOf(
   // The cluster port always speaks TLS, whatever the address says (Vault rewrites it as well).
   const clusterAddr = cluster === undefined ? derivedClusterAddr(apiAddr) : addressText(cluster, 'https:');
   const shared = read([], 'public_addr', settings.publicAddr);
-  return { apiAddr, clusterAddr, ...(shared && { publicAddr: addressText(shared, shared.protocol) }) };
+  const siteAddr = siteAddrOf(settings, environment, findings);
+  return {
+    apiAddr,
+    clusterAddr,
+    ...(siteAddr && { siteAddr }),
+    ...(shared && { publicAddr: addressText(shared, shared.protocol) }),
+  };
+}
+
+function siteAddrOf(
+  { siteAddr }: Settings,
+  environment: Environment,
+  findings: Findings,
+): string | undefined {
+  const variable = environment['VAULT_SITE_ADDR'];
+  const text = variable || siteAddr?.value;
+  if (!text) return undefined;
+  const address = dialAddress(text);
+  if (address !== undefined) return shownAddress(address);
+  const [place, what] = variable ? [undefined, 'VAULT_SITE_ADDR'] : [siteAddr?.place, '"site_addr"'];
+  findings.problem(
+    place,
+    `${what} must be an address such as "https://dublin.example.com:8201", not "${text}"`,
+  );
+  return undefined;
 }
 
 /** An environment variable with its address templates expanded. '' after a mistake. */

@@ -377,6 +377,17 @@ test('the environment overrides the file', () => {
   assert.equal(withLine(file, { VAULT_API_ADDR: '' }).apiAddr, 'http://file:8200');
 });
 
+test('site_addr is a host with an optional port, and keeps the port 443', () => {
+  const siteAddr = (text: string, environment = {}) =>
+    withLine(`site_addr = "${text}"`, environment).siteAddr;
+  assert.equal(siteAddr('dublin.example.com'), 'https://dublin.example.com:8201');
+  assert.equal(siteAddr('https://dublin.example.com:443/'), 'https://dublin.example.com:443');
+  assert.equal(siteAddr('file:1', { VAULT_SITE_ADDR: '[::1]:2' }), 'https://[::1]:2');
+  assert.equal(withLine('').siteAddr, undefined);
+  for (const text of ['https://dublin.example.com/v1', 'a:b@dublin', 'dublin:0'])
+    assert.throws(() => siteAddr(text), /"site_addr" must be an address such as/);
+});
+
 test('HOLDFAST_ variables override VAULT_ variables', () => {
   const environment = withHoldfastVariables({
     VAULT_API_ADDR: 'http://a:1',

@@ -26,6 +26,13 @@ test('the variables of a pod override its stanza', () => {
   assert.deepEqual(read(stanza, variables).registration, { ...pod, namespace: 'c', podName: 'd' });
 });
 
+test('the number of pods comes from a variable, and anything but a number is refused', () => {
+  const stanza = '"kubernetes" { namespace = "a", pod_name = "b" }';
+  const withReplicas = (VAULT_K8S_REPLICAS: string) => read(stanza, { ...IN_A_POD, VAULT_K8S_REPLICAS });
+  assert.partialDeepStrictEqual(withReplicas('3').registration, { replicas: 3 });
+  for (const text of ['0', 'three']) assert.match(String(withReplicas(text).unobeyed), /VAULT_K8S_REPLICAS/);
+});
+
 test('the Consul service is that of api_addr, with the defaults of Vault', () => {
   const { agent, ...service } = consul('');
   assert.equal(agent.url, 'http://127.0.0.1:8500');

@@ -12,6 +12,8 @@ export type PodConfig = {
   readonly server: string;
   readonly namespace: string;
   readonly podName: string;
+  /** The number of pods in the StatefulSet, if the first of them is to be selected while all are empty. */
+  readonly replicas?: number;
 };
 
 export type RegistrationConfig = PodConfig | ConsulConfig;
@@ -82,5 +84,8 @@ function podOf(stanza: PodStanza, environment: Environment): PodConfig | { reado
   if (!namespace) return { mistake: 'needs "namespace" or VAULT_K8S_NAMESPACE' };
   if (!podName) return { mistake: 'needs "pod_name" or VAULT_K8S_POD_NAME' };
   if (server === undefined) return { mistake: `works only in a pod: ${NOT_IN_A_POD}` };
-  return { type: 'kubernetes', server, namespace, podName };
+  const replicas = environment['VAULT_K8S_REPLICAS'];
+  if (replicas && !/^[1-9]\d?$/.test(replicas))
+    return { mistake: `needs a number from 1 to 99 in VAULT_K8S_REPLICAS, not "${replicas}"` };
+  return { type: 'kubernetes', server, namespace, podName, ...(replicas && { replicas: Number(replicas) }) };
 }

@@ -40,6 +40,7 @@ export function sanitizedState(config: Omit<ServerConfig, 'sanitized'>): Readonl
       plugin_file_uid: plugins.uid ?? 0,
       plugin_tmpdir: plugins.tmpdir ?? '',
     }),
+    ...(config.siteAddr !== undefined && { site_addr: config.siteAddr }),
     ...(config.publicAddr !== undefined && { public_addr: config.publicAddr }),
     raw_storage_endpoint: config.rawStorageEndpoint,
     ...(config.apiLevel !== undefined && { vault_api_level: config.apiLevel }),

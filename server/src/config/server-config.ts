@@ -46,6 +46,8 @@ export type ServerConfig = {
   readonly apiAddr: string;
   /** `https://host:8201`, '' when none. */
   readonly clusterAddr: string;
+  /** `https://host:8201`, at which other sites reach whichever node of this cluster is active. */
+  readonly siteAddr?: string | undefined;
   /** The URL at which clients reach whichever cluster is the DR primary. */
   readonly publicAddr?: string | undefined;
   /** Absent when there are none. */

@@ -127,6 +127,7 @@ function ofCluster(config: ServerConfig): Values {
   );
   return {
     cluster_name: config.clusterName,
+    site_addr: config.siteAddr,
     seal: seal.join(', ') || 'shamir',
     performance_multiplier: multiplierOf(config.storage),
     disable_performance_standby: !config.performanceStandby,

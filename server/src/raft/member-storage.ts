@@ -68,6 +68,7 @@ export function withStorage(env: Env, member: RaftMember): Member {
     freeSpace: () => member.freeSpace(),
     canTakeOver: (nodeId) => member.canTakeOver(nodeId),
     isVoter: () => member.isVoter(),
+    awaitsVote: () => member.awaitsVote(),
     setActive: (active) => member.setActive(active),
     confirmQuorum: () => member.leaser.confirmQuorum(),
     readConsensus: () => member.leaser.readConsensus(),

@@ -1,5 +1,6 @@
 /** A simulated world: the clusters of one DR replication set, the ground truth of what happened to them, and their checkers. */
 import type { Json, Request } from '@holdfast/core/model/logical/request';
+import { ALPN_DR } from '@holdfast/core/replication/dr/protocol/frames';
 import { PERFORMANCE_ALPN } from '@holdfast/core/replication/link/network';
 import type { Loan } from '../actors/borrower.ts';
 import type { Checker, Invariant } from '../checkers/checker.ts';
@@ -441,7 +442,7 @@ export class World {
     return {
       sent: (route, bytes) => {
         const { from, to, id, alpn } = route;
-        if (alpn !== PERFORMANCE_ALPN) return this.#each((checker) => checker.sent?.(from, to, id, bytes));
+        if (alpn === ALPN_DR) return this.#each((checker) => checker.sent?.(from, to, id, bytes));
         const transmission = readSent(route, bytes);
         if (transmission !== undefined) this.#each((checker) => checker.performanceSent?.(transmission));
       },
@@ -450,16 +451,16 @@ export class World {
         const transmission = alpn === PERFORMANCE_ALPN ? readDelivered(route, bytes) : undefined;
         const kind = transmission?.frame.kind ?? bytes[0];
         this.note(to, `frame ${kind} of ${bytes.length} bytes from ${from} on #${id}`);
-        if (alpn !== PERFORMANCE_ALPN) this.#each((checker) => checker.delivered?.(from, to, id, bytes));
+        if (alpn === ALPN_DR) this.#each((checker) => checker.delivered?.(from, to, id, bytes));
         if (transmission !== undefined) this.#each((checker) => checker.performanceDelivered?.(transmission));
       },
       opened: ({ from, to, id, alpn }, certificate) => {
         this.note(to, `accepts #${id} from ${from}`);
-        if (alpn !== PERFORMANCE_ALPN)
+        if (alpn === ALPN_DR)
           this.#each((checker) => checker.opened?.(from, to, id, certificateName(certificate)));
       },
       closed: ({ from, to, id, alpn }) => {
-        if (alpn !== PERFORMANCE_ALPN) this.#each((checker) => checker.closed?.(from, to, id));
+        if (alpn === ALPN_DR) this.#each((checker) => checker.closed?.(from, to, id));
       },
     };
   }

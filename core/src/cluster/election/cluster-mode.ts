@@ -74,6 +74,12 @@ export class ClusterMode implements HaMode {
 
   readConsensus = async (): Promise<void> => this.#parts.consensus?.readConsensus?.();
 
+  async hasJoined(): Promise<boolean> {
+    const { consensus, storage } = this.#parts;
+    await this.readConsensus();
+    return storage.whyNotLead() === undefined && consensus?.awaitsVote?.() !== true;
+  }
+
   mayHandOver = (): boolean => this.#parts.candidacy.mayHandOver();
 
   /** Called after a self-test. A standby node whose fitness has changed sends its heartbeat at once. */

@@ -10,6 +10,8 @@ export interface Consensus {
   readConsensus?(): Promise<void>;
   /** Only a voter may become the active node. */
   isVoter(): boolean;
+  /** Whether this node is no voter yet, although neither an operator nor a redundancy zone keeps it from voting. */
+  awaitsVote?(): boolean;
   /**
    * Reports on free disk space: whether this node's disk is short of it, and the reason (`whyQuorumFull`) if so many voters are
    * out of space that no quorum can accept ordinary writes.

@@ -57,6 +57,11 @@ export class MemoryRaft {
     return this.ids().filter((id) => this.#servers.get(id)?.voter);
   }
 
+  awaitsVote(id: string): boolean {
+    const { voter, nonVoter } = this.#servers.get(id) ?? {};
+    return !voter && !nonVoter;
+  }
+
   /** Returns the cluster as seen from the node `nodeId`. */
   of(nodeId: string): RaftCluster {
     return {

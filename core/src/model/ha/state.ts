@@ -34,6 +34,8 @@ export interface HaState {
   };
   /** How long ago this node last knew of an active node, ms. Undefined if it never did. */
   activeSeenAgoMs?(): number | undefined;
+  /** On a standby node: whether it has caught up with the Raft log, and has its vote unless it is to have none. */
+  hasJoined?(): Promise<boolean>;
   /**
    * Confirms that this node is still the leader. Returns undefined while no other node can be active. Otherwise the promise
    * resolves once the leader lease is renewed, and rejects with NotActive if the lease is lost.

@@ -6,7 +6,7 @@ import type { RpcHandler } from './peer-rpc.ts';
 import type { SessionView } from './primary/session-view.ts';
 import type { Hello } from './protocol/handshake.ts';
 import type { Role } from './role.ts';
-import type { RoleRow } from './rows.ts';
+import type { Peer, RoleRow } from './rows.ts';
 import type { SecondaryView } from './secondary/view.ts';
 import type { Claim, Outage } from './witness/view.ts';
 
@@ -37,6 +37,8 @@ export interface DrObserver {
   secondaryGreeted(hello: Hello): Promise<void>;
   secondaryConnected(): void;
   secondaryRevoked(clusterId: string): void;
+  /** The other clusters of the set as they last identified themselves, also before a restart. */
+  peers(): readonly Peer[];
   /** Records an event in the replication history. Never throws. */
   event(kind: string, level: 'info' | 'warn' | 'error', text: string): void;
   /** On the secondary that is designated for automatic failover: why it is not ready to promote itself. */

@@ -25,7 +25,7 @@ export class LocalCluster {
     const { config } = this.#deps;
     const known = this.#deps.identity();
     assert(known !== undefined, 'replication runs only on an unsealed cluster');
-    const nodeAddresses = () => this.#nodeAddresses();
+    const siteAddresses = () => this.#siteAddresses();
     return {
       setId,
       clusterId: known.clusterId,
@@ -36,26 +36,32 @@ export class LocalCluster {
       apiAddress: config.apiAddress,
       // Computed on each call, because nodes join and leave while a role runs.
       get clusterAddresses() {
-        return nodeAddresses();
+        return siteAddresses();
       },
     };
   }
 
   /**
-   * What secondaries dial: the configured address first, then those of the nodes. A load balancer leads to the current
-   * primary, so a former primary behind one can be reached only at its own address.
+   * What secondaries dial: `primary_cluster_addr` first, then the site's addresses. The first may be a load balancer that leads
+   * to whichever cluster is the primary, so a former primary can be reached only at the others.
    */
   addresses(): Pick<Peer, 'apiAddress' | 'clusterAddresses'> {
     const row = this.#store.row();
     const configured = row.mode === 'primary' ? dialAddress(row.primaryClusterAddr) : undefined;
-    const addresses = new Set([...(configured === undefined ? [] : [configured]), ...this.#nodeAddresses()]);
+    const addresses = new Set([...(configured === undefined ? [] : [configured]), ...this.#siteAddresses()]);
     return { apiAddress: this.#deps.config.apiAddress, clusterAddresses: [...addresses] };
   }
 
-  /** This node comes first. Peers try the others when one of them has become the active node. */
-  #nodeAddresses(): readonly string[] {
+  /**
+   * `site_addr` alone, because the nodes' names then mean nothing at another site, or lead to its own pods. Without it this node
+   * comes first, and peers try the others when one of them has become the active node.
+   */
+  #siteAddresses(): readonly string[] {
     const { config, otherAddresses } = this.#deps;
-    const all = [config.clusterAddress, ...(otherAddresses?.() ?? [])].map(dialAddress);
+    const { siteAddress, clusterAddress } = config;
+    const all = (siteAddress ? [siteAddress] : [clusterAddress, ...(otherAddresses?.() ?? [])]).map(
+      dialAddress,
+    );
     const known = new Set(all.filter((address) => address !== undefined));
     return [...known].slice(0, SECONDARY_ADDRESSES_MAX - 1);
   }

@@ -19,6 +19,7 @@ export class ObserverSlot implements DrObserver {
     this.#attached().secondaryGreeted(hello);
   readonly secondaryConnected: DrObserver['secondaryConnected'] = () => this.#attached().secondaryConnected();
   readonly secondaryRevoked: DrObserver['secondaryRevoked'] = (id) => this.#attached().secondaryRevoked(id);
+  readonly peers: DrObserver['peers'] = () => this.#attached().peers();
   readonly event: DrObserver['event'] = (...event) => this.#attached().event(...event);
   readonly isTestingForFailover: DrObserver['isTestingForFailover'] = () =>
     this.#attached().isTestingForFailover();

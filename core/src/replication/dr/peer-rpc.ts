@@ -80,6 +80,8 @@ export type PeerRequest =
   /** The caller has stopped at a rekey that the primary lacks, or an operator has resolved that since. */
   | { readonly kind: 'lost-rekey'; readonly isOpen: boolean; readonly time: number | undefined }
   | { readonly kind: 'carry-rekey'; readonly token: string; readonly carried: CarriedRekey }
+  /** A secondary asks the primary to dial it, with the certificate that it knows by `primaryPin`. */
+  | { readonly kind: 'call-back'; readonly primaryPin: string }
   /** The primary checks that the switchover target is still waiting. */
   | { readonly kind: 'ready'; readonly overlapMs?: number };
 
@@ -105,6 +107,7 @@ export type PeerResponses = {
   readonly reports: ReportsMessage;
   readonly 'lost-rekey': null;
   readonly 'carry-rekey': { readonly lacking: readonly string[] };
+  readonly 'call-back': { readonly reached: string } | { readonly failures: readonly string[] };
   readonly ready: null;
 };
 

@@ -13,8 +13,8 @@ export type SetRole = (tx: Tx, row: RoleRow) => void;
 export type RoleChangePlan<T = void> = {
   readonly transition: Transition;
   /**
-   * The reason that the node logs when it closes its request gate. Absent when a secondary stays one, because requests then
-   * continue.
+   * The reason that the node logs when it closes its request gate. Absent when the cluster keeps its role, because requests
+   * then continue.
    */
   readonly reason?: string;
   /**

@@ -114,7 +114,7 @@ export type RoleRow =
   | {
       readonly mode: 'primary';
       readonly setId: string;
-      /** Given at enable or promote, '' when none. */
+      /** Given at enable or promote, or corrected since; '' when none. */
       readonly primaryClusterAddr: string;
       readonly authority: StoredCertificate;
       readonly server: StoredCertificate;

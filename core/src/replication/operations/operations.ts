@@ -93,6 +93,7 @@ export function createOperations(dr: Dr, performance: Performance, deps: Operati
     },
     secondaryGreeted: (hello) => recordFormerPrimaryEnd(dr, hello).finally(() => reports.changed()),
     secondaryRevoked: (clusterId) => peers.forget(clusterId),
+    peers: () => peers.known(),
     event: (kind, level, text) => history.record(kind, level, text),
     isTestingForFailover: () => autoFailover.isTesting(),
     failoverObstacle: () => autoFailover.obstacle(),

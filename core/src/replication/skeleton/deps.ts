@@ -9,6 +9,8 @@ export type ReplicationConfig = {
   readonly apiAddress: string;
   /** `https://host:8201`, '' when the node has none. */
   readonly clusterAddress: string;
+  /** `site_addr`, which other clusters get in place of the nodes' cluster addresses. */
+  readonly siteAddress?: string | undefined;
   readonly version: string;
   /** The version with its commit: `0.2.0+1a2b3c4d`. */
   readonly build?: string;

@@ -1,8 +1,8 @@
 /**
  * The check that a primary runs before it serves, after a start or a process pause (invariant R8). A secondary may have been
  * promoted meanwhile, so the primary acknowledges nothing until each one has reported the epochs that it knows. Secondaries dial
- * and do not listen, so the primary opens its port and waits for them. A secondary that is down costs only the bounded wait: the
- * primary cannot tell an outage from a network partition.
+ * and do not listen, so the primary opens its port and waits for them. A DR primary meanwhile calls them, and a promoted one
+ * answers. A secondary that is down costs only the bounded wait: the primary cannot tell an outage from a network partition.
  */
 
 import type { Env, Signal } from '../../base/env.ts';

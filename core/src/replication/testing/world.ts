@@ -122,6 +122,8 @@ export type ClusterOptions = {
   readonly disk?: MemoryDisk;
   /** `cluster_addr`, `host:port`; the address at which it listens when absent. */
   readonly advertised?: string;
+  /** `site_addr`, `host:port`. */
+  readonly site?: string;
   readonly logRetainedBytesMax?: number;
   readonly syncBytesPerSecond?: number;
   readonly engine?: (disk: MemoryDisk, env: Env) => StorageEngine | Promise<StorageEngine>;
@@ -194,6 +196,7 @@ export class Cluster {
       config: {
         apiAddress: `https://${this.name}.test:8200`,
         clusterAddress: `https://${this.#options.advertised ?? this.address}`,
+        siteAddress: this.#options.site,
         version: '0.1.0',
         syncBytesPerSecond: this.#options.syncBytesPerSecond ?? 0,
         ...(this.#options.logRetainedBytesMax !== undefined && {

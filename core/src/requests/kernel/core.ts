@@ -49,6 +49,8 @@ export type CoreConfig = {
   readonly apiAddress: string;
   /** `cluster_addr` (`https://host:8201`), '' when none. */
   readonly clusterAddress: string;
+  /** `site_addr` (`https://host:8201`). */
+  readonly siteAddress?: string | undefined;
   /**
    * For automatic initialization: the random ID of this process. A Raft node that may initialize a new cluster also has `sees`,
    * the IDs of all candidates that it knows (`node/self-init/founder.ts`).

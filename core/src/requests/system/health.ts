@@ -3,6 +3,7 @@ import type { Fields, NodeState } from '@holdfast/api';
 import { sysHealth } from '@holdfast/api/endpoints/sys-status';
 import { parseBool } from '@holdfast/api/values';
 import { Refusal } from '../../base/refusal.ts';
+import { withDeadline } from '../../base/scope.ts';
 import { LOCAL_CAUSES } from '../../model/ha/fitness.ts';
 import type { Json } from '../../model/logical/request.ts';
 import { isExported } from '../../storage/ledger/features.ts';
@@ -16,6 +17,8 @@ type HealthState = NodeState | 'performance-standby' | 'ha-unhealthy' | 'removed
 
 /** A Raft standby without an active node for this long is unhealthy, ms. A takeover is shorter. */
 const HA_SILENCE_MS_MAX = 5000;
+/** How long a readiness probe waits for the Raft leader, ms. */
+const READY_MS_MAX = 900;
 
 /** The status code of each state, and the query parameters that override it. The first one that is given applies. */
 const CODES: {
@@ -58,7 +61,7 @@ function flagValue(flag = ''): boolean | undefined {
 /** A malformed parameter is a 400 without text, as in Vault. */
 function check(fields: HealthFields): void {
   const codes = CODE_FIELDS.map((name) => fields[name]).filter((value) => value !== undefined);
-  const flags = [fields.standbyok, fields.perfstandbyok].filter((value) => value !== undefined);
+  const flags = [fields.standbyok, fields.perfstandbyok, fields.ready].filter((value) => value !== undefined);
   const wellFormed =
     codes.every((code) => /^\d{3}$/.test(code) && Number(code) >= 200 && Number(code) <= 599) &&
     flags.every((flag) => flagValue(flag) !== undefined);
@@ -109,6 +112,16 @@ function isOutOfService(core: Core, state: NodeState): boolean {
 function isConnected({ ha }: Core): boolean {
   const msMax = HA_SILENCE_MS_MAX * (ha.multiplier ?? 1);
   return !ha.database.isUnreachable() && (ha.activeSeenAgoMs?.() ?? msMax) < msMax;
+}
+
+/** Whether this node has the active role or could take it. A drain relies on it to stop one voter at a time. */
+async function isReady(core: Core, { initialized, sealed, standby }: NodeStatus): Promise<boolean> {
+  const { env, ha } = core;
+  if (!initialized) return env.awaitsInitialization?.() === true;
+  if (sealed || core.stoppingAs?.() !== undefined || ha.database.isUnreachable()) return false;
+  if (!standby) return true;
+  const checking = async () => isConnected(core) && ((await ha.hasJoined?.()) ?? true);
+  return withDeadline(env.timers, READY_MS_MAX, 'no response', checking).catch(() => false);
 }
 
 function raftFields(core: Core, { standby }: NodeStatus): Json {
@@ -193,7 +206,8 @@ const read: SystemHandler<typeof sysHealth> = async ({ core, fields }) => {
   );
   const faults = flagValue(fields.faults) ? core.env.faults?.() : undefined;
   const body = healthJson(core, nodeStatus);
-  const code = given === undefined ? status : Number(given);
+  const readiness = flagValue(fields.ready) && (!isUnsure && (await isReady(core, nodeStatus)) ? 200 : 503);
+  const code = readiness || Number(given ?? status);
   return { status: code, bare: faults ? { ...body, faults: [...faults] } : body };
 };
 

@@ -44,6 +44,8 @@ export interface RaftMember {
   readonly logCheck: { confirm(): Promise<void>; suspect(from?: number): void };
   /** Whether this node votes and is meant to go on voting, and so may be active. */
   isVoter(): boolean;
+  /** As `Consensus.awaitsVote`. */
+  awaitsVote(): boolean;
   /** Reports whether this node is active. etcd's leadership follows the active node. */
   setActive(active: boolean): void;
   /** Returns the reason if the cluster should accept no writes now, because too few voters have disk space. */

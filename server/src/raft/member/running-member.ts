@@ -249,6 +249,11 @@ export class RunningMember implements RaftMember {
     );
   }
 
+  awaitsVote(): boolean {
+    const { self } = this.roster;
+    return !this.isVoter() && !self?.nonVoter && !self?.zone;
+  }
+
   setActive(active: boolean): void {
     this.#active = active;
     this.#jobs.wake();

@@ -70,6 +70,35 @@ describe('under a Shamir seal', () => {
     await raft.close();
   });
 
+  test('a node is ready while it is active, or has joined and could take over', async () => {
+    const { raft, a } = await lone();
+    const probe = async (node: Node) =>
+      (await raft.settle(raft.call(node, 'read', 'sys/health', {}, '', { query: { ready: ['true'] } })))
+        .status;
+    const b = await raft.start('b');
+    assert.deepEqual([await probe(a), await probe(b)], [200, 503]);
+    await raft.join(b, a);
+    assert.equal(await probe(b), 503, 'sealed');
+    await raft.submitKeys(b);
+    await raft.until('it is ready', async () => (await probe(b)) === 200);
+    assert.deepEqual(votersOf(raft), ['a', 'b']);
+    raft.machine('a').member?.raft.update('b', { voter: false });
+    assert.equal(await probe(b), 503, 'without its vote');
+    raft.machine('a').member?.raft.update('b', { voter: true });
+    const c = await raft.startJoined('c', a, { non_voter: true });
+    await raft.pass(2000);
+    assert.deepEqual([await probe(b), await probe(c)], [200, 200]);
+    const stall = Promise.withResolvers<void>();
+    raft.machine('b').logStall = stall.promise;
+    assert.equal(await probe(b), 503, 'behind the Raft log');
+    stall.resolve();
+    raft.kill(a);
+    raft.kill(b);
+    await raft.pass(8000);
+    assert.equal(await probe(c), 503, 'without an active node');
+    await raft.close();
+  });
+
   test('a non-voter never becomes active', async () => {
     const { raft, a } = await lone();
     const b = await raft.startJoined('b', a, { non_voter: true });

@@ -1,4 +1,7 @@
-/** enable as primary: creates a replication set, with this cluster as its first member. */
+/**
+ * enable as primary: creates a replication set, with this cluster as its first member. On a serving primary it corrects the
+ * address that secondaries connect to.
+ */
 
 import { uuid } from '../../../base/ids.ts';
 import type { Response } from '../../../model/logical/request.ts';
@@ -8,16 +11,20 @@ import { deleteAll } from '../../skeleton/rows.ts';
 import { WARNING } from '../../skeleton/texts.ts';
 import type { Dr } from '../dr.ts';
 import { SECONDARIES_PREFIX } from '../known-secondaries.ts';
+import type { ChangeRole } from '../plan.ts';
 import { mustAllow } from '../role.ts';
 import { PROMOTION_KEY, type PrimaryRow } from '../rows.ts';
+import { TEXT } from '../texts.ts';
 
 export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: string }): Promise<Response> {
   const { env, barrier } = dr.deps;
   return dr.roles.command(async (change) => {
+    const { primaryClusterAddr } = options;
+    if (isCorrection(dr, primaryClusterAddr)) return correctAddress(dr, change, primaryClusterAddr);
     mustAllow(dr.state.role(), 'enable-primary');
-    checkClusterAddr(options.primaryClusterAddr);
+    checkClusterAddr(primaryClusterAddr);
     const setId = uuid(env.entropy);
-    const row = primaryRow(setId, options.primaryClusterAddr, await createCertificates(dr.deps, setId));
+    const row = primaryRow(setId, primaryClusterAddr, await createCertificates(dr.deps, setId));
     await change({
       transition: 'enable-primary',
       reason: 'enabled as DR primary',
@@ -47,4 +54,22 @@ export function primaryRow(
     fence: undefined,
     announceTo: undefined,
   };
+}
+
+function isCorrection({ state }: Dr, address: string): boolean {
+  const row = state.row();
+  return (
+    state.role() === 'primary' && row.mode === 'primary' && !['', row.primaryClusterAddr].includes(address)
+  );
+}
+
+/** The role starts again, and so announces the address to a former primary at once. Requests continue. */
+async function correctAddress(dr: Dr, change: ChangeRole, primaryClusterAddr: string): Promise<Response> {
+  checkClusterAddr(primaryClusterAddr);
+  await change({
+    transition: 'recover',
+    commit: () => dr.store.amend('primary', (row) => ({ ...row, primaryClusterAddr })),
+  });
+  dr.log.write('info', 'this primary advertises another address', { address: primaryClusterAddr });
+  return accepted(TEXT.addressCorrected);
 }

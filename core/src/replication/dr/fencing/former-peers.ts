@@ -120,19 +120,14 @@ export class FormerPeers {
 
   /** The caller is the former primary, or another of its secondaries. */
   #handleCall(former: AnnounceDeps, connection: Connection, signal: Signal): Promise<void> {
-    const { deps, self, store, observer } = this.#parts;
+    const { deps, store, observer } = this.#parts;
     const { env, barrier } = deps;
     const { identity } = former;
     const link = linkWithPin(former.link, peerPin(env, connection));
     if (link !== undefined) return announceToCaller({ ...former, link }, connection, signal);
     const welcome = (hello: Hello) =>
       store.role() === 'primary' && !this.#fencer.isFenced()
-        ? welcomeTo(hello, {
-            env,
-            barrier,
-            self: { ...identity, ...self.addresses() },
-            software: identity.software,
-          })
+        ? welcomeTo(hello, { env, barrier, self: identity, software: identity.software })
         : undefined;
     return handleSiblingCall(former, connection, welcome, (channel, frame) =>
       observer.handleRpc(channel, frame, signal),
@@ -160,7 +155,14 @@ export class FormerPeers {
 
   #announceDepsFor(link: Link): AnnounceDeps {
     const { env, network, barrier } = this.#parts.deps;
-    const identity = this.#parts.self.identity(this.#row.setId);
+    const { self } = this.#parts;
+    const identity = {
+      ...self.identity(this.#row.setId),
+      // The former primary rejoins at these addresses.
+      get clusterAddresses() {
+        return self.addresses().clusterAddresses;
+      },
+    };
     return {
       env,
       network,

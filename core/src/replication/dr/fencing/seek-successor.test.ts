@@ -17,7 +17,8 @@ test('the search for a successor outlasts a storage that cannot be read', async 
     network: new MemoryNetwork(env.timers).at('a.test:8201'),
     material: () => material,
     addresses: () => [`b${rounds++}.test:8201`],
-    open: () => Promise.reject(new Fault('the storage is away')),
+    promotable: () => Promise.reject(new Fault('the storage is away')),
+    silentPeers: () => [],
     accept: (connection) => connection.close(),
   };
   const scope = createScope();

@@ -1,11 +1,12 @@
 /**
- * Looks for a successor, a cluster that was promoted in this primary's place, at this cluster's own addresses. A load balancer in
- * front of the cluster port leads to the current primary, so a former primary that calls its own address reaches its successor,
- * even one that has no route back. Without a successor nobody answers.
+ * Looks for a successor, a cluster that was promoted in this primary's place, which may have no route to this one. It listens at
+ * the addresses that it had as a secondary. A load balancer in front of the cluster port may lead to it too, so a primary also
+ * calls its own addresses. Without a successor nobody answers.
  */
 import type { Env, Signal } from '../../../base/env.ts';
 import { CONNECT_MS_MAX, RECONNECT_MS_MAX } from '../../../base/limits.ts';
 import { createScope } from '../../../base/scope.ts';
+import { dialAddress } from '../../link/enroll/address.ts';
 import {
   type Connection,
   type ReplicationNetwork,
@@ -13,14 +14,18 @@ import {
   UnknownAuthority,
 } from '../../link/network.ts';
 import { ALPN_DR } from '../protocol/frames.ts';
+import type { Peer } from '../rows.ts';
 
 export type SeekDeps = {
   readonly env: Env;
   readonly network: ReplicationNetwork;
   readonly material: () => TlsMaterial;
+  /** This cluster's own addresses and, on a restored copy, those of the original's secondaries. */
   readonly addresses: () => readonly string[];
-  /** Whether a secondary could have been promoted without this cluster knowing. */
-  readonly open: () => Promise<boolean>;
+  /** The IDs of the clusters that could have been promoted without this one knowing. */
+  readonly promotable: () => Promise<readonly string[]>;
+  /** The known clusters that do not follow this one right now. */
+  readonly silentPeers: () => readonly Peer[];
   /** Handles the connection like a secondary's: the peer sends the first frame. */
   readonly accept: (connection: Connection) => void;
 };
@@ -51,9 +56,7 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   };
   try {
     for (;;) {
-      // If storage cannot be read, calling is the safe choice.
-      const asked = (await deps.open().catch(() => true)) ? deps.addresses() : [];
-      for (const address of asked) {
+      for (const address of await addressesToCall(deps)) {
         // Nearly every call fails, because no cluster has replaced this one.
         if (!inFlight.has(address))
           scope.run(
@@ -66,4 +69,17 @@ export async function seekSuccessor(deps: SeekDeps, parent: Signal): Promise<voi
   } finally {
     await scope.end();
   }
+}
+
+async function addressesToCall({
+  addresses,
+  promotable,
+  silentPeers,
+}: SeekDeps): Promise<ReadonlySet<string>> {
+  // If storage cannot be read, calling every peer is the safe choice.
+  const ids = await promotable().catch(() => undefined);
+  if (ids?.length === 0) return new Set();
+  const peers = silentPeers().filter(({ clusterId }) => ids?.includes(clusterId) ?? true);
+  const all = [...addresses(), ...peers.flatMap(({ clusterAddresses }) => clusterAddresses)];
+  return new Set(all.flatMap((address) => dialAddress(address) ?? []));
 }

@@ -5,6 +5,7 @@
  */
 
 import type { Signal } from '../../../base/env.ts';
+import { PROCESS_PAUSE_MS } from '../../../base/limits.ts';
 import { createScope, type Scope } from '../../../base/scope.ts';
 import type { Head } from '../../../storage/ledger/ledger.ts';
 import { dialAddress } from '../../link/enroll/address.ts';
@@ -23,6 +24,7 @@ import type { Hello } from '../protocol/handshake.ts';
 import { SIBLING_ADDRESSES_MAX } from '../protocol/heartbeat.ts';
 import { sealReportOf } from '../protocol/seal-report.ts';
 import { readRole } from '../role-store.ts';
+import type { Peer } from '../rows.ts';
 import { type Admitted, encryptedRootKey, mayFollowRootKey, secondaryByPin } from './enrolment.ts';
 import { Handshake } from './handshake.ts';
 import type { PrimaryParts } from './parts.ts';
@@ -107,18 +109,26 @@ export class DrServer {
         env,
         network,
         material: () => serverMaterial(this.#issuer.certificates),
-        addresses: () => [...new Set([...self.addresses().clusterAddresses, ...(row().successorsAt ?? [])])],
-        open: async () => !fencer.isFenced() && (await this.#couldBeReplaced()),
+        addresses: () => [...self.addresses().clusterAddresses, ...(row().successorsAt ?? [])],
+        promotable: async () => (fencer.isFenced() ? [] : this.#promotable()),
+        silentPeers: () => this.#silentPeers(),
         accept: (connection) => this.port.accept(connection),
       },
       signal,
     );
   }
 
-  /** Whether a secondary could have been promoted. Only one that has used its activation token has the data for that. */
-  async #couldBeReplaced(): Promise<boolean> {
+  /** Only a secondary that has used its activation token has the data for a promotion. */
+  async #promotable(): Promise<readonly string[]> {
     const secondaries = [...(await this.#knownSecondaries()), ...(this.#parts.row().formerSecondaries ?? [])];
-    return secondaries.some(({ usedBy }) => usedBy !== undefined);
+    return secondaries.flatMap(({ usedBy }) => usedBy ?? []);
+  }
+
+  #silentPeers(): readonly Peer[] {
+    const { deps, observer } = this.#parts;
+    const since = deps.env.clock.monotonic() - PROCESS_PAUSE_MS;
+    const heard = this.sessions.views().filter((one) => one.connected && one.lastHeardMonotonic > since);
+    return observer.peers().filter((peer) => !heard.some(({ clusterId }) => clusterId === peer.clusterId));
   }
 
   async #serve(caller: IncomingPeer<Frame>, signal: Signal): Promise<void> {

@@ -33,7 +33,7 @@ export type Issuer = {
   readonly rotation: string | undefined;
   readonly apiAddress: string;
   readonly clusterAddresses: readonly string[];
-  /** Used when no `primary_cluster_addr` is configured. */
+  /** The site's addresses, which are used when no `primary_cluster_addr` is configured. */
   readonly nodeAddresses: readonly string[];
   /** Stores the secondary in the request's transaction, so that it, the wrapping token and its response are one WAL entry. */
   enroll(secondary: EnrolledSecondary): Promise<void>;

@@ -47,7 +47,7 @@ const OF_PORT = {
   },
   cluster: {
     address:
-      'Set cluster_addr on the primary, or primary_cluster_addr when you enable it, to a host:port that this host reaches.',
+      'Set cluster_addr or site_addr on the primary, or primary_cluster_addr when you enable it, to a host:port that this host reaches.',
     refused:
       "The port is open only on an unsealed primary. Check cluster_addr and the listener's cluster_address there.",
     plain: PASS_THROUGH,

@@ -54,6 +54,7 @@ export async function examineNode(
   const facts = host.nodeFacts?.();
   const publicAddress = host.hookEdge?.publicAddress;
   const cluster_address = dialAddress(config.clusterAddress) ?? '';
+  const site_address = config.siteAddress && dialAddress(config.siteAddress);
   const siblings = membership.nodes
     .map((node) => node.cluster_address)
     .filter((at) => at !== cluster_address);
@@ -76,6 +77,7 @@ export async function examineNode(
     role: isUnpaired ? 'none' : mode === 'primary' ? 'primary' : 'secondary',
     version: buildOf(config),
     public_addr: publicAddress?.url ?? '',
+    ...(site_address && { site_address }),
     peers,
     settings,
     ...(facts?.files && { files: facts.files }),
@@ -189,6 +191,8 @@ async function readinessChecks(
       );
   if (active) {
     await host.autopilot?.refresh();
+    // A primary that cannot be asked is a finding of the network checks.
+    await readiness.wayBack.probe().catch(() => undefined);
     const { checks, summary, can_take_over } = await readiness.refreshed();
     const refusal = finding('cannot-take-over', { summary });
     return [

@@ -1,6 +1,6 @@
 /**
  * The other known clusters of this replication set. Names and addresses are stored unencrypted, so that a sealed node can
- * point to them. The status shows them without a token anyway, and no decision depends on them.
+ * point to them. The status shows them without a token anyway, and whoever answers at an address has to prove its identity.
  */
 
 import { text, utf8 } from '../../../base/bytes.ts';

@@ -1,5 +1,5 @@
 /** The findings about DR replication: the link, the epoch, the lag, the Merkle roots, and the versions at both ends. */
-import { EPOCH, EQUALITY, LAG, LINK, LOST_WRITES, VERSION, WRITES } from '@holdfast/api/checks';
+import { EPOCH, EQUALITY, LAG, LINK, LOST_WRITES, VERSION, WAY_BACK, WRITES } from '@holdfast/api/checks';
 import { AFTER_EXPORT, DETACH_COPY } from '@holdfast/api/conditions/shared-advice';
 import type { Check } from '@holdfast/api/failover';
 import type { ServingCluster } from '../../dr/facts/serving.ts';
@@ -48,6 +48,11 @@ export const REPLICATION_FINDINGS = {
   exported: WRITES.stop(() => ({
     reason: 'The data was exported to Vault or OpenBao, so no cluster of this set serves clients.',
     remedy: AFTER_EXPORT,
+  })),
+  'no-way-back': WAY_BACK.warn(({ failures }: { failures: readonly string[] }) => ({
+    reason: `The primary does not reach this cluster (${failures.join('; ') || 'it has no cluster address'}). A switchover would fail, and so would the rejoin after a failover.`,
+    remedy:
+      'Open the cluster port to the other site. Behind a load balancer, set site_addr to it, and route it to the active node also on a DR secondary.',
   })),
   'writes-blocked': WRITES.stop(
     ({ blockage, isOnProbation }: { blockage: string; isOnProbation: boolean }) => ({

@@ -29,9 +29,11 @@ import { keyMaterialChecks, sharesNoticeOf } from './key-material-checks.ts';
 import { readinessOf, type StoredFacts, sealedReadiness } from './readiness.ts';
 import { safetyChecks } from './safety-checks.ts';
 import { ownVersionCheck, secondaryVersionChecks } from './version-checks.ts';
+import { WayBackProbe } from './way-back.ts';
 
 export class ReadinessChecker {
   readonly host: HostProbe;
+  readonly wayBack: WayBackProbe;
   readonly #dr: Dr;
   readonly #backupChecks: OperationsDeps['backupChecks'];
   readonly #autopilot: OperationsDeps['autopilot'];
@@ -44,12 +46,14 @@ export class ReadinessChecker {
     this.#plugins = deps.pluginBinaries;
     this.#jobs = new Jobs(dr.deps.env, 'replication');
     this.host = new HostProbe(dr, deps, this.#jobs);
+    this.wayBack = new WayBackProbe(dr, this.host);
     this.#dr = dr;
   }
 
   start(sealed: Signal): void {
     this.#jobs.start(sealed);
     this.host.start();
+    this.wayBack.start(this.#jobs);
   }
 
   async stop(): Promise<void> {
@@ -59,6 +63,7 @@ export class ReadinessChecker {
 
   roleStarting(): void {
     this.host.roleStarting();
+    this.wayBack.roleStarting();
   }
 
   secondaryConnected(): void {
@@ -112,6 +117,7 @@ export class ReadinessChecker {
       ...fitnessChecks(deps.unfitCauses?.() ?? [], deps.whySiteUnfit?.(), ifUnfit),
       ...(stored && state.role() === 'primary' ? await safetyChecks(guard).catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : await this.#versionChecks(stored !== undefined)),
+      ...this.wayBack.checks(),
       ...(stored ? await keyMaterialChecks(dr).catch(() => []) : []),
       ...(stored ? await this.interruptions().catch(() => []) : []),
       ...(deps.identity() === undefined ? [] : autoFailoverChecks(dr.witness.view(), state.role())),

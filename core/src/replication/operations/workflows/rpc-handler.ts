@@ -38,6 +38,7 @@ import { addObservations, currentFailover } from '../auto-failover/records.ts';
 import { applyRevocations } from '../auto-failover/revocations.ts';
 import { peerOf, selfOf } from '../facts/peers.ts';
 import { clusterNameOf } from '../facts/words.ts';
+import { callBack } from '../readiness/way-back.ts';
 import type { Reports } from '../reports/reports.ts';
 import type { WorkflowParts } from './parts.ts';
 
@@ -102,6 +103,11 @@ async function dispatch(
       return null;
     case 'carry-rekey':
       return receiveRekey(dr, request, from);
+    case 'call-back': {
+      const caller = await callerOf(dr, from);
+      if (caller === undefined) throw badRequest(UNKNOWN_SECONDARY);
+      return callBack(dr, { id: caller.id, pin: peerPin(dr.deps.env, from) }, request, signal);
+    }
     default:
       throw badRequest(UNKNOWN_REQUEST);
   }

@@ -19,7 +19,7 @@ export function greetingOf(
     clusterName: clusterName.slice(0, NAME_LENGTH_MAX),
     software,
     apiAddress,
-    clusterAddress: deps.config.clusterAddress,
+    clusterAddress: deps.config.siteAddress ?? deps.config.clusterAddress,
     epoch: { counter, id },
   };
 }
