@@ -4,7 +4,6 @@
  * Invariant: a file is deleted only after the merged file was read back whole, and its WAL entries passed through that file's end.
  */
 import { assert } from '../base/assert.ts';
-import type { Bytes } from '../base/bytes.ts';
 import type { Signal } from '../base/env.ts';
 import { paceOf } from '../base/pace.ts';
 import { badRequest, Refusal } from '../base/refusal.ts';
@@ -25,11 +24,10 @@ import { type ReadListener, readVerified, withReports } from './fill.ts';
 import { ancestryOf, currentBranch } from './history.ts';
 import { type Lock, lockOf, opensAlike } from './lock.ts';
 import { graceMs, isCoveredBy, isSound, type Merge, nextMerge } from './merge-plan.ts';
+import { piecesOf } from './scratch-pieces.ts';
 import type { Settings } from './settings.ts';
 
 type TimedRecord = EncodedRecord & { readonly time: number };
-
-const PIECE_BYTES = 256 * 1024;
 
 export class Merger {
   readonly #deps: BackupDeps;
@@ -131,12 +129,8 @@ export class Merger {
     assert(last !== undefined && from !== undefined, 'a merge begins with an incremental backup');
     const { file, read, lock } = last;
     const [wrappedRootKey] = read.wrappedRootKeys;
-    const pace = paceOf(deps.env);
-    async function* records(): AsyncGenerator<Bytes> {
-      for (let at = 0; at < size; at += PIECE_BYTES, await pace())
-        yield scratch.read(at, Math.min(PIECE_BYTES, size - at));
-    }
-    const state = incrementalState(deps.barrier.ledger.features(), records(), indexOf(from), read.head, {
+    const records = piecesOf(scratch, [0, size], paceOf(deps.env));
+    const state = incrementalState(deps.barrier.ledger.features(), records, indexOf(from), read.head, {
       software: deps.config.version,
       own: async () => read.own,
       seal: async () => wrappedRootKey && { wrappedRootKey, strict: lock.config.strict === true },

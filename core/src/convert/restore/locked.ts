@@ -7,6 +7,7 @@ import type { RequiredKeys } from '@holdfast/api/conversion-status';
 import { backoffMs } from '@holdfast/api/retry';
 import type { ScratchFile } from '../../backup/deps.ts';
 import { ledgerOfLock, lineageMacOf } from '../../backup/lock.ts';
+import { piecesOf } from '../../backup/scratch-pieces.ts';
 import { type LockedRestore, unwrapLock } from '../../backup/unlock.ts';
 import { assert } from '../../base/assert.ts';
 import { type Bytes, wipe } from '../../base/bytes.ts';
@@ -26,7 +27,6 @@ import { Job, type KeyCollector, Stopped } from './job.ts';
 import { Replacement } from './replacement.ts';
 import { lockedTexts, TEXT } from './texts.ts';
 
-const PIECE_BYTES = 256 * 1024;
 /** The pauses between two attempts of the key service, ms. */
 const RETRY_MS = [1000, 30_000] as const;
 
@@ -72,14 +72,10 @@ async function work(deps: JobDeps, job: Job, restore: LockedRestore): Promise<vo
 function keeperOf({ core }: JobDeps, job: Job, scratch: ScratchFile) {
   const pace = paceOf(core.env);
   let size = 0;
-  async function* stateAt(from: number, to: number): AsyncGenerator<Bytes> {
-    for (let at = from; at < to; at += PIECE_BYTES) {
-      if (job.signal.aborted) throw job.signal.reason;
-      job.advance((99 * at) / size);
-      yield scratch.read(at, Math.min(PIECE_BYTES, to - at));
-      await pace();
-    }
-  }
+  const reading = (offset: number) => {
+    if (job.signal.aborted) throw job.signal.reason;
+    job.advance((99 * offset) / size);
+  };
   return async (file: ArchiveFile): Promise<ArchiveFile> => {
     const [from, lock] = [size, await file.lock?.()];
     const { taken: to, ...checksums } = await file.read(async (state) => {
@@ -92,7 +88,10 @@ function keeperOf({ core }: JobDeps, job: Job, scratch: ScratchFile) {
     });
     return {
       lock: async () => lock,
-      read: async (take) => ({ ...checksums, taken: await take(stateAt(from, to)) }),
+      read: async (take) => ({
+        ...checksums,
+        taken: await take(piecesOf(scratch, [from, to], pace, reading)),
+      }),
     };
   };
 }
