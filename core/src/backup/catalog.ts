@@ -170,8 +170,9 @@ export class Catalog {
     return this.planTo(file);
   }
 
-  /** Plans a restore that reads all of the incremental backup `file`, even if a full backup is at its end. */
+  /** Plans a restore that reads all of the incremental backup `file`, even if a full backup is at its end. Throws as `planOfFile`. */
   planThrough(file: BackupFile): RestorePlan {
+    if (!this.isRestorable(file)) throw gapRefusal(this.#gapUpTo(file));
     const start = this.planTo({ to: file.from ?? file.to, time: file.time });
     return { ...start, incrementals: [...start.incrementals, file], bytes: start.bytes + file.bytes };
   }

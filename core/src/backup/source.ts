@@ -153,10 +153,8 @@ export async function planRestore(
   }
   const catalog = await catalogOf(deps, history);
   if (file !== undefined) {
-    const plan = catalog.planOfFile(file);
-    return merged === undefined
-      ? plan
-      : { ...catalog.planThrough(file), until: merged.to, restoredTo: Math.min(merged.time, file.time) };
+    if (merged === undefined) return catalog.planOfFile(file);
+    return { ...catalog.planThrough(file), until: merged.to, restoredTo: Math.min(merged.time, file.time) };
   }
   const moment = parseMoment(request.time);
   const plan = catalog.planFor(moment);
