@@ -27,6 +27,16 @@ test('a failure cancels the load, but does not force the end of a recovery', asy
   }
 });
 
+test('the requests that list a destination ask for interim responses, which keep a load balancer from closing them', async () => {
+  await using server = await fakeServer();
+  for (const args of [ARGS, ['operator', 'dr', 'backup', 'list', 'main']])
+    await run(pretendedHost({ env: { VAULT_ADDR: server.address } }), 'holdfast', args);
+  assert.deepEqual(
+    server.takeAsked().flatMap(({ path, headers }) => (headers['prefer'] === 'processing' ? path : [])),
+    ['/v1/sys/replication/dr/backup/load', '/v1/sys/replication/dr/backup/files'],
+  );
+});
+
 test('Ctrl-C cancels the load', async () => {
   await using server = await fakeServer();
   const child = spawn(process.execPath, [`${import.meta.dirname}/../../../../bin/holdfast.cjs`, ...ARGS], {

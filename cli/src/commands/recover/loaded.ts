@@ -12,6 +12,7 @@ import { Failure, hinting, RequestError } from '../../failure.ts';
 import { shortDuration } from '../../flags/duration.ts';
 import { flags } from '../../flags/flag.ts';
 import { mapOf } from '../../output/tree.ts';
+import { patiently } from '../operator/dr/backup/client.ts';
 import { requestData, requestDrData, watch } from '../operator/dr/long-work.ts';
 import { toPlain } from '../operator/dr/responses.ts';
 import { pointInTime, TIME_USAGE } from './point-in-time.ts';
@@ -80,7 +81,7 @@ export async function loadBackup(
   const fields = { ...loadFields(point), name: name || undefined };
   const begun =
     found ??
-    (await requestDrData<LoadedSnapshotStatus>(root, FAILED, 'backup/load', fields).catch(
+    (await requestDrData<LoadedSnapshotStatus>(patiently(root), FAILED, 'backup/load', fields).catch(
       hinting(
         /permission denied/,
         'Loading needs sudo in the root namespace. Ask an operator to load this time, and pass its ID in -snapshot-id.',

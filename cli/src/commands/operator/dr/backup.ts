@@ -18,6 +18,7 @@ import {
   backupNameIn,
   fromFlag,
   noBackups,
+  patiently,
   sourceIn,
   splitArguments,
   statusOf,
@@ -216,7 +217,7 @@ Usage: {program} operator dr backup list [options] [NAME] [K=V...]
     const client = await call.connect();
     const source = await sourceIn(call, client, call.flags.from);
     const found = await requestDrData<BackupFiles>(
-      client,
+      patiently(client),
       'Error listing the backup',
       'backup/files',
       source,

@@ -46,6 +46,15 @@ export function timeField(text: string): string {
   }
 }
 
+/**
+ * Returns a client for a request that waits for the destination. It has no time limit, since the server fails a request whose
+ * destination stops sending, and so it asks for the interim responses that keep a load balancer's connection open.
+ */
+export function patiently(client: Client, maxRetries = client.settings.transport.maxRetries): Client {
+  const transport = { ...client.settings.transport, timeoutMs: Number.POSITIVE_INFINITY, maxRetries };
+  return client.with({ transport });
+}
+
 export function statusOf(client: Client): Promise<BackupStatus> {
   return requestDrData<BackupStatus>(client, 'Error reading the backups', 'backup/status').catch(
     hinting(/permission denied/, ON_A_SECONDARY),

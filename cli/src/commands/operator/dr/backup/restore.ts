@@ -12,7 +12,7 @@ import { warnOfOlderRestore } from '../../older-restore.ts';
 import { byteSize } from '../../raft/snapshot/one-file.ts';
 import { autoSealAdvice, awaitsKeysText } from '../../restored-seal.ts';
 import { requestDrData, watch } from '../long-work.ts';
-import { fromFlag, sourceIn, statusOf, timeField, timeFlag } from './client.ts';
+import { fromFlag, patiently, sourceIn, statusOf, timeField, timeFlag } from './client.ts';
 
 /** Without a terminal, the progress gets a line this often. */
 const LOGGED_MS = 10_000;
@@ -96,12 +96,8 @@ Usage: {program} operator dr backup restore [options] [NAME] [K=V...]
         : 'the latest backup';
     await warnOfOlderRestore(call, client);
     if (!dry_run) await confirm(call, client, restoreQuestion(point, force));
-    // The server fails a restore whose destination stops sending.
-    const longTimeoutClient = client.with({
-      transport: { ...client.settings.transport, timeoutMs: Number.POSITIVE_INFINITY, maxRetries: 0 },
-    });
     const answer = requestDrData<BackupRestored>(
-      longTimeoutClient,
+      patiently(client, 0),
       'Error restoring the backup',
       'backup/restore',
       fields,
