@@ -98,18 +98,21 @@ export function fileNameParser(prefix: string): (stored: StoredFile) => BackupFi
   const form = new RegExp(`^(?:${DATED}|${LOOSE})$`);
   return (stored) => {
     const rest = stored.name.startsWith(prefix) ? stored.name.slice(prefix.length) : '';
+    const parts = form.exec(rest)?.groups;
+    if (parts === undefined) return undefined;
     const {
       stamp = '',
       lineage = '',
       history = lineage,
       id = lineage,
-      ...more
-    } = form.exec(rest)?.groups ?? {};
-    const { start = '0', from, to = '', level } = more;
+      start = '0',
+      from,
+      to = '',
+      level,
+    } = parts;
     const time = momentOfStamp(stamp);
     if (Number.isNaN(time)) return undefined;
     return {
-      ...stored,
       time,
       lineage,
       branch: { history, id, start: Number.parseInt(start, 36) },
@@ -117,6 +120,8 @@ export function fileNameParser(prefix: string): (stored: StoredFile) => BackupFi
       to,
       level: rest.startsWith('.') ? 0 : level === undefined ? undefined : level === '1' ? 1 : 2,
       isDamaged: stored.bytes === 0,
+      // A spread that other fields follow makes V8 take several times as long.
+      ...stored,
     };
   };
 }

@@ -170,7 +170,8 @@ function filesLeadingTo(last: Branch, files: readonly BackupFile[]): readonly Ba
   const served = new Set(
     files.filter(({ branch, time }) => branch.id === last.id || (isEarlier(branch) && time <= endOf(branch))),
   );
-  const bases = basesOf([...served], files, 'all');
+  const isFirst = files.every(({ branch }) => branch.start >= last.start);
+  const bases = isFirst ? new Set() : basesOf([...served], files, 'all');
   return files
     .filter((file) => served.has(file) || (bases.has(file) && file.branch.start < last.start))
     .map((file) => (file.branch.id === last.id ? file : { ...file, partedAt: endOf(file.branch) }));

@@ -24,12 +24,15 @@ function destinationOf(minutes: number) {
     sizes.set(name, bytes);
     return name;
   };
-  const counted = { requests: 0 };
+  const counted = { requests: 0, roundTrips: 0 };
   const unused = () => assert.fail('a listing reads no file');
   const destination: Destination = {
     parallel: 1,
     async list(prefix, after) {
       counted.requests += 1;
+      const earlier = counted.roundTrips;
+      await Promise.resolve();
+      counted.roundTrips = Math.max(counted.roundTrips, earlier + 1);
       return pageOf(sizes, prefix, after);
     },
     put: unused,
@@ -44,13 +47,13 @@ function destinationOf(minutes: number) {
     incremental: (from: number, to: number, level: Level | undefined, branch: Branch = OWN, bytes?: number) =>
       store({ branch, time: timeOf(to), from: point(from), to: point(to), level }, bytes),
     async read() {
-      counted.requests = 0;
+      Object.assign(counted, { requests: 0, roundTrips: 0 });
       const { files, redundant } = await listing.read(destination);
       const catalog = await Catalog.of(files, UNPACED);
       const merge = nextMerge(catalog, files, OWN, env.clock.now());
       const due =
         merge && [merge.files[0]?.from, merge.files.at(-1)?.to].map((at) => Number.parseInt(at ?? '', 10));
-      return { files, redundant, catalog, due, requests: counted.requests };
+      return { files, redundant, catalog, due, ...counted };
     },
   };
 }
@@ -75,6 +78,7 @@ test('the files of an earlier release are listed once, and a deleted one is noti
     [first.files.map(({ name }) => name).sort(), first.due],
     [[...sizes.keys()].sort(), undefined],
   );
+  assert.deepEqual([first.requests, first.roundTrips], [13, 2]);
   sizes.delete(names[9000] ?? '');
   const newest = incremental(8 * DAY - 1, 8 * DAY, undefined);
   const gaps: number[] = [];

@@ -31,7 +31,8 @@ export type ListOptions = {
 /** The size of a page of S3. */
 const PAGE_FILES = 1000;
 const NEWEST_FILES = PAGE_FILES / 2;
-const LANES_MAX = 8;
+/** A month of files takes two round trips. With more, the pages that arrive together would block other requests. */
+const LANES_MAX = 24;
 
 export class Listing {
   readonly #env: BackupDeps['env'];
@@ -104,7 +105,7 @@ export class Listing {
     if (end === undefined || end >= last) return files;
     const [first = 0, reached = 0] = [files[0]?.time, files.at(-1)?.time];
     const leftMs = this.#env.clock.now() - reached;
-    const lanes = Math.max(1, Math.min(LANES_MAX, Math.floor(leftMs / Math.max(1, reached - first))));
+    const lanes = Math.max(1, Math.min(LANES_MAX, Math.ceil(leftMs / Math.max(1, reached - first))));
     const bounds = Array.from(
       { length: lanes - 1 },
       (_, n) => prefix + stampOf(reached + ((n + 1) * leftMs) / lanes),

@@ -24,5 +24,8 @@ export function stampOf(moment: number): string {
 }
 
 export function momentOfStamp(stamp: string): number {
-  return Date.parse(stamp.replace(/^(....)(..)(..T..)(..)(..)/, '$1-$2-$3:$4:$5.'));
+  const day = `${stamp.slice(0, 4)}-${stamp.slice(4, 6)}-${stamp.slice(6, 8)}`;
+  return Date.parse(
+    `${day}T${stamp.slice(9, 11)}:${stamp.slice(11, 13)}:${stamp.slice(13, 15)}.${stamp.slice(15)}`,
+  );
 }
