@@ -32,7 +32,7 @@ const IN_PROOF: readonly Run[] = [
   ),
   run('production', 76, 100, 'rebuild-site:1,rekey:3,failover:66,rebuild-site:2,switchover:48'),
   run('raft-upgrade', 1, 100, 'upgrade:1,switchover:2,upgrade:3,step-down:4,rotate:5,roll-back:6'),
-  run('growing', 1, 100, 'backup:1,recover:1,switchover:48,restore-backup:67'),
+  run('growing', 1, 100, 'backup:1,recover:1,correct-address:1,switchover:48,restore-backup:67'),
   run('postgresql', 6, 100, 'diagnose:1,remove:82,kill:83,rotate:39,join:70,hung-tenant:1'),
   run('etcd', 347, 100, 'rotate-root:7,diagnose:1,restart-one:67,remove:6,restart-all:4'),
 ];

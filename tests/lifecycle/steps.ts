@@ -3,6 +3,7 @@ import type { Step } from './step.ts';
 import { arm } from './steps/arm.ts';
 import { backup } from './steps/backup.ts';
 import { changeFilter } from './steps/change-filter.ts';
+import { correctAddress } from './steps/correct-address.ts';
 import { damageMember } from './steps/damage-member.ts';
 import { diagnose } from './steps/diagnose.ts';
 import { doctor } from './steps/doctor.ts';
@@ -67,6 +68,7 @@ export const STEPS: readonly Step[] = [
   switchover,
   failover,
   follow,
+  correctAddress,
   rebuildSite,
   putBack,
   arm,

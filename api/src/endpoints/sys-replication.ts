@@ -128,8 +128,11 @@ export const sysReplicationDrPrimaryEnable = declareSys({
   path: 'replication/dr/primary/enable',
   synopsis: 'Makes this cluster the primary of a new DR replication set.',
   description: `The replication set gets its own ID and CA. Nothing else changes for clients. Create a
-token for each secondary afterwards. On a serving primary, another primary_cluster_addr replaces the one that it advertises.`,
-  fields: CLUSTER_ADDR,
+token for each secondary afterwards. On a serving primary, another primary_cluster_addr replaces the one that it advertises,
+and an empty one removes it.`,
+  fields: {
+    primary_cluster_addr: { type: 'string', description: CLUSTER_ADDR.primary_cluster_addr.description },
+  },
   operations: { update: { summary: 'Enable DR replication as a primary.', ...CONTROL } },
 });
 

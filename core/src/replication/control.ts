@@ -109,7 +109,7 @@ export interface ReplicationControl {
   /** Extra fields for sys/health. */
   health(): Readonly<Record<string, unknown>>;
 
-  enablePrimary(options: { readonly primaryClusterAddr: string }): Promise<Response>;
+  enablePrimary(options: { readonly primaryClusterAddr: string | undefined }): Promise<Response>;
   /** Demotes this primary. Refusal 400 if `cluster` is the name or ID of another cluster. */
   demote(cluster?: string): Promise<Response>;
   /** Disables DR replication. With `force` it does so even if another cluster has replaced this one. */

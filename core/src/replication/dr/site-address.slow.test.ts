@@ -22,7 +22,7 @@ async function podPair(isSet = true, world = new World()): Promise<Pair> {
   return { world, a, b };
 }
 
-function advertise(cluster: Cluster, primaryClusterAddr: string) {
+function advertise(cluster: Cluster, primaryClusterAddr: string | undefined) {
   return cluster.command((replication) => replication.enablePrimary({ primaryClusterAddr }));
 }
 
@@ -97,11 +97,14 @@ test('the address of a promotion reaches the former primary, and so does its cor
   await b.halt();
   await b.restart();
   assert.equal((await b.status())['primary_cluster_addr'], serviceOf('b'));
+  await advertise(b, '');
+  await world.env.clock.advance(100);
+  assert.equal(await successorAddress(a), `https://${POD}`);
 });
 
 test('only a serving primary takes a correction, and only a valid one', async () => {
   const { world, a, b } = await podPair(false);
-  for (const same of ['', serviceOf('a')]) await assert.rejects(advertise(a, same), /already enabled/);
+  for (const same of [undefined, serviceOf('a')]) await assert.rejects(advertise(a, same), /already enabled/);
   await assert.rejects(advertise(a, 'https://a.example.com/path'), { status: 400 });
   await assert.rejects(advertise(b, NOWHERE), { status: 400 });
   await promote(b);

@@ -14,7 +14,7 @@ export const TEXT = {
     'replication is still catching up: the initial sync has not finished, so this cluster holds no usable data and cannot be promoted even with "force"',
   reindexWhileSyncing: 'the data is being synchronized with the primary; reindex when that has finished',
   addressCorrected:
-    'This cluster was already the primary. It now advertises the given address, also to a former primary.',
+    'This cluster was already the primary. Its primary_cluster_addr has changed, also for a former primary.',
   fenced:
     'this cluster is fenced: another cluster of its replication set was promoted; run "holdfast operator dr follow" here, or demote this cluster and use update-primary, both with a DR operation token',
   fencedBehind:

@@ -16,11 +16,14 @@ import { mustAllow } from '../role.ts';
 import { PROMOTION_KEY, type PrimaryRow } from '../rows.ts';
 import { TEXT } from '../texts.ts';
 
-export function enablePrimary(dr: Dr, options: { readonly primaryClusterAddr: string }): Promise<Response> {
+export function enablePrimary(
+  dr: Dr,
+  options: { readonly primaryClusterAddr: string | undefined },
+): Promise<Response> {
   const { env, barrier } = dr.deps;
   return dr.roles.command(async (change) => {
-    const { primaryClusterAddr } = options;
-    if (isCorrection(dr, primaryClusterAddr)) return correctAddress(dr, change, primaryClusterAddr);
+    const { primaryClusterAddr = '' } = options;
+    if (isCorrection(dr, options.primaryClusterAddr)) return correctAddress(dr, change, primaryClusterAddr);
     mustAllow(dr.state.role(), 'enable-primary');
     checkClusterAddr(primaryClusterAddr);
     const setId = uuid(env.entropy);
@@ -56,11 +59,10 @@ export function primaryRow(
   };
 }
 
-function isCorrection({ state }: Dr, address: string): boolean {
+function isCorrection({ state }: Dr, address: string | undefined): boolean {
   const row = state.row();
-  return (
-    state.role() === 'primary' && row.mode === 'primary' && !['', row.primaryClusterAddr].includes(address)
-  );
+  const isOther = row.mode === 'primary' && address !== undefined && address !== row.primaryClusterAddr;
+  return isOther && state.role() === 'primary';
 }
 
 /** The role starts again, and so announces the address to a former primary at once. Requests continue. */
