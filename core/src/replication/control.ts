@@ -109,6 +109,9 @@ export interface ReplicationControl {
   /** Extra fields for sys/health. */
   health(): Readonly<Record<string, unknown>>;
 
+  /** The name of the primary that this cluster has replaced, until that one follows it. */
+  absentFormerPrimary(): string | undefined;
+
   enablePrimary(options: { readonly primaryClusterAddr: string | undefined }): Promise<Response>;
   /** Demotes this primary. Refusal 400 if `cluster` is the name or ID of another cluster. */
   demote(cluster?: string): Promise<Response>;

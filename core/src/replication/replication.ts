@@ -29,9 +29,10 @@ import { ownEntries } from './dr/snapshot.ts';
 import type { OperationsDeps } from './operations/deps.ts';
 import { doctor } from './operations/doctor/doctor.ts';
 import { examineNode } from './operations/doctor/node.ts';
-import { selfOf } from './operations/facts/peers.ts';
+import { absentFormerPrimary, selfOf } from './operations/facts/peers.ts';
 import { drSnapshotOf } from './operations/facts/snapshot.ts';
 import { sourceDetails } from './operations/facts/source.ts';
+import { clusterNameOf } from './operations/facts/words.ts';
 import { createOperations } from './operations/operations.ts';
 import { drSecondariesOf } from './operations/status/topology.ts';
 import { strandedNews, surveyStranded } from './operations/stranded-survey.ts';
@@ -158,6 +159,10 @@ export function createReplication(deps: ReplicationDeps): ReplicationControl & R
     locator,
     workflows: operations.workflows,
     reports: operations.reports,
+    absentFormerPrimary() {
+      const former = absentFormerPrimary(dr);
+      return former && clusterNameOf(former);
+    },
     enablePrimary: (options) => enablingDr(performance.roles, 'primary', () => enablePrimary(dr, options)),
     async demote(cluster = '') {
       if (cluster !== '') checkCluster(selfOf(dr), cluster);

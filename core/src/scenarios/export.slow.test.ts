@@ -31,6 +31,7 @@ async function pair(t: TestContext) {
     more: Json = {},
     token = a.keys.root,
     target = emptyVault(sites.env),
+    site = a,
   ): Promise<Answer> {
     state.file = await target.file();
     const body = {
@@ -40,7 +41,7 @@ async function pair(t: TestContext) {
       target_plugins: TARGET_PLUGINS,
       partial: true,
     };
-    return send(a, 'update', 'sys/export', { ...body, ...more }, token);
+    return send(site, 'update', 'sys/export', { ...body, ...more }, token);
   }
   const step = (name: (typeof STEPS)[number], nonce: string, token = a.keys.root) =>
     send(a, name === 'snapshot' ? 'read' : 'update', `sys/export/${name}`, { nonce }, token);
@@ -226,6 +227,18 @@ test('it neither begins nor completes without its DR secondary', async (t) => {
   assert.equal((await prepare({ dry_run: true })).status, 200);
   await sites.settle(a.write(`${DR}/primary/revoke-secondary`, { id: 'b' }));
   assert.equal((await prepare()).status, 200);
+});
+
+test('it does not begin while a former primary may serve', async (t) => {
+  const { sites, a, b, prepare, mustServe } = await pair(t);
+  const prepareAtB = (more: Json = {}) => prepare(more, a.keys.root, undefined, b);
+  sites.network.cut(a.address, b.address);
+  await sites.settle(b.operate('promote'));
+  await mustServe(a);
+  refused(await prepareAtB(), 400, /the former primary .* may still serve/);
+  assert.equal((await prepareAtB({ dry_run: true })).status, 200);
+  await sites.settle(b.write(`${DR}/primary/disable`, {}));
+  assert.equal((await prepareAtB()).status, 200);
 });
 
 test('a write that passes the write guard fails the export', async (t) => {

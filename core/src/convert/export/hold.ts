@@ -35,14 +35,20 @@ export class Hold {
   }
 
   /**
-   * Throws Refusal 400 on a performance secondary, or if `complete` could not stop every DR secondary now. A dry run
-   * stops none, so it skips the second check.
+   * Throws Refusal 400 on a performance secondary, or if `complete` could not stop every other cluster of the set now. A dry
+   * run stops none, so it skips the second check.
    */
   async check(isDryRun = false): Promise<void> {
     const { replication } = this.#deps.core;
     if (replication.performance.mode() === 'secondary')
       throw badRequest('a performance secondary cannot export: export from its primary');
-    if (isDryRun || (await replication.guard.areAllSecondariesFollowing())) return;
+    if (isDryRun) return;
+    const former = replication.absentFormerPrimary();
+    if (former !== undefined)
+      throw badRequest(
+        `an export must stop every cluster of the replication set, but the former primary ${former} does not follow this one, and may still serve. Run "holdfast operator dr follow" there. If it is gone for good, rebuild its site, or disable DR replication here`,
+      );
+    if (await replication.guard.areAllSecondariesFollowing()) return;
     throw badRequest(
       'an export must stop every DR secondary, but a DR secondary does not follow (see "holdfast operator dr status"). Start or remove it',
     );

@@ -7,10 +7,13 @@ import type { ConversionFinding } from '@holdfast/api/conversion-report';
 export const TEXT_CHARACTERS_MAX = 600;
 const LIST_CHARACTERS_MAX = 128 * 1024;
 
+/** `last` is the latest path. An item may report it several times, also once `paths` is full. */
+type Merged = { readonly text: string; count: number; readonly paths: Set<string>; last: string };
+
 export class FindingList {
   omitted = 0;
   readonly #pathsMax: number;
-  readonly #merged = new Map<string, { readonly text: string; count: number; readonly paths: Set<string> }>();
+  readonly #merged = new Map<string, Merged>();
   #charactersLeft: number;
 
   /** `pathsMax` is for each text of a mount, and `charactersMax` for the whole list. */
@@ -25,9 +28,10 @@ export class FindingList {
     const known = this.#merged.get(name);
     if (known === undefined) {
       if (this.#reserve(text.length + path.length))
-        this.#merged.set(name, { text, count: 1, paths: new Set([path]) });
+        this.#merged.set(name, { text, count: 1, paths: new Set([path]), last: path });
       else this.omitted += 1;
-    } else if (!known.paths.has(path)) {
+    } else if (path !== known.last && !known.paths.has(path)) {
+      known.last = path;
       known.count += 1;
       if (known.paths.size < this.#pathsMax && this.#reserve(path.length)) known.paths.add(path);
     }

@@ -309,3 +309,14 @@ test('a role whose secret IDs expire gets one warning, because the target expire
     [[['auth/m/role/a/secret-id'], 1]],
   );
 });
+
+test('an LDAP mount gets a warning wherever the target could give a login more', async (t) => {
+  const warningsOf = async (config: Json, more = {}) => {
+    const { cluster } = await mountWith(t, 'ldap', { config: { ...DIRECTORY_CONFIG, ...config }, ...more });
+    return (await exported(cluster.site)).warnings.join();
+  };
+  assert.equal(await warningsOf({ groupdn: 'dc=test' }, { 'groups/ops': { policies: 'ops' } }), '');
+  assert.match(await warningsOf({}, { 'users/ann': { policies: 'no' } }), /users\/ann: .*trailing space/);
+  assert.match(await warningsOf({ username_as_alias: true }), /config: .*a new entity/);
+  assert.match(await warningsOf({ groupdn: 'dc=test', groupattr: 'memberOf' }), /config: .*CN of a group/);
+});

@@ -32,6 +32,8 @@ import { ROTATION_FIELDS, reportRootSchedule } from './rotation-fields-export.ts
 import { fieldsWithToken } from './token-fields-export.ts';
 
 const OF_THE_ENGINE = refused('it has a setting of the LDAP secrets engine');
+const AS_TYPED =
+  'the name as it is typed. A user can log in with another spelling, such as with a trailing space';
 
 /**
  * Exports an LDAP auth mount. Without its configuration, the target refuses every login. A mapping may assign a policy that
@@ -44,9 +46,13 @@ export const ldapAuthExporter: Exporter = {
     entrySection({ keys: GROUPS, path: 'groups/', target: 'group/' }, 'mount', (item) =>
       fieldsOf(item.json<Group>(), decisionsOf(GROUP_FIELDS)),
     ),
-    entrySection({ keys: USERS, path: 'users/', target: 'user/' }, 'mount', (item) =>
-      fieldsOf(item.json<User>(), decisionsOf(USER_FIELDS)),
-    ),
+    entrySection({ keys: USERS, path: 'users/', target: 'user/' }, 'mount', (item) => {
+      item.report(
+        'warning',
+        `the target finds this entry by ${AS_TYPED}, and so avoid what its policies deny`,
+      );
+      return fieldsOf(item.json<User>(), decisionsOf(USER_FIELDS));
+    }),
     { keys: SEED, skipped: 'the target generates random passwords' },
     ...agendaRows('config').map(({ keys }) => ({ keys, skipped: 'the agenda of this cluster' })),
   ],
@@ -89,10 +95,12 @@ async function exportConfig(item: ExportItem): Promise<void> {
     },
   );
   item.put('config', fields);
-  if (settings.case_sensitive_names)
+  if (settings.username_as_alias)
+    item.report('warning', `the target names the alias by ${AS_TYPED}, and so get a new entity`);
+  if (settings.groupdn !== '' && !settings.use_token_groups && !/^(?:cn)?$/i.test(settings.groupattr))
     item.report(
       'warning',
-      'the target matches entries of users/ with the name as it is typed, and not as the directory spells it',
+      "the target takes the CN of an entry without groupattr for a group. If groupfilter finds the user's own entry, make sure that no user has the CN of a group",
     );
   const { url, certificate, deny_null_bind } = settings;
   item.verify('config', {

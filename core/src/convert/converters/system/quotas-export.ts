@@ -15,6 +15,7 @@ import {
   quotaKey,
   type RateLimit,
 } from '../../../model/mounts/quotas.ts';
+import { WITH_CASELESS_NAMES } from '../../../model/policy/differences.ts';
 import { CONFIG_FIELDS } from '../../../requests/system/quotas/config.ts';
 import { RATE_FIELDS } from '../../../requests/system/quotas/rate-limit.ts';
 import type { ExportItem, ExportSection } from '../../contract/exporter.ts';
@@ -92,13 +93,19 @@ async function exportRateLimit(item: ExportItem): Promise<void> {
   if (home === undefined || (inside !== '' && mount?.exporter === undefined))
     return item.report('note', 'not exported: the mount or namespace that it limits is not exported');
   const mountPath = mount ? pathInNamespace(mount.entry) : '';
+  const suffix = inside.slice(mountPath.length);
+  if (WITH_CASELESS_NAMES.test(limit.path) && /\/[^*]/.test(suffix))
+    item.report(
+      'warning',
+      'the target compares the path as it is sent, so a name in another letter case may escape this limit; limit the whole folder instead',
+    );
   item.put(`sys/${path}`, {
     id: uuid(item.env.entropy),
     type: 'rate-limit',
     ...fieldsOf(limit, {
       name: 'name',
       namespace: (namespace) => ({ namespace_path: namespacePath(namespace) }),
-      path: () => ({ mount_path: mountPath, path_suffix: inside.slice(mountPath.length) }),
+      path: () => ({ mount_path: mountPath, path_suffix: suffix }),
       inheritable: () => ({ inheritable: isInheritable(limit) }),
       // The target compares it with the role's stored name, which built-in auth methods lowercase.
       role: (role = '') => ({ role: mount?.entry.plugin ? role : role.toLowerCase() }),

@@ -121,3 +121,15 @@ test("no mount in a namespace arrives configured for the server's own credential
   ] as const)
     assert.equal((await entries(result, key))[0].disable_local_ca_jwt, isConfined);
 });
+
+test('a rate limit on a name that ignores case gets a warning', async (t) => {
+  const { site } = await emptyCluster(t);
+  await site.write('sys/auth/people', { type: 'userpass' });
+  for (const [name, path] of Object.entries({ one: 'login/admin', all: 'login/*', mount: '' }))
+    await site.write(`sys/quotas/rate-limit/${name}`, { path: `auth/people/${path}`, rate: 3 });
+  const { warnings } = (await exported(site)).report;
+  assert.deepEqual(
+    warnings.map(({ paths }) => paths),
+    [['sys/quotas/rate-limit/one']],
+  );
+});

@@ -41,3 +41,16 @@ export function otherPrimaryOf(snapshot: DrSnapshot): Peer | undefined {
 export function clusterView({ clusterName = '', clusterId, apiAddress }: Peer): Cluster {
   return { cluster_name: clusterName, cluster_id: clusterId, api_address: apiAddress };
 }
+
+/**
+ * The primary that this one has replaced, until that cluster follows it, or one that was rebuilt under its name. It may be serving
+ * or be promoted again.
+ */
+export function absentFormerPrimary({ state }: DrContext): Peer | undefined {
+  const row = state.row();
+  const former = row.mode === 'primary' && row.announceTo ? primaryIn(row.announceTo) : undefined;
+  const isRebuilt = state
+    .sessions()
+    .some(({ clusterName }) => clusterName && clusterName === former?.clusterName);
+  return isRebuilt ? undefined : former;
+}

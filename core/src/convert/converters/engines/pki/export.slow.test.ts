@@ -200,3 +200,16 @@ for (const [product, path, body, finding, narrowed] of RESTRICTIONS) {
     );
   });
 }
+
+test('a role with templated domains gets a warning for either target', async (t) => {
+  const { site } = await mounted(t);
+  const own = { allowed_domains: '{{identity.entity.name}}', allowed_domains_template: true };
+  await site.write('pki/roles/own', { ...EC, ...own });
+  for (const product of PRODUCTS) {
+    const { warnings } = await exported(site, { product });
+    assert.deepEqual(
+      warnings.filter((line) => /empty or has an @/.test(line)).map((line) => line.split(':')[0]),
+      ['pki/roles/own'],
+    );
+  }
+});

@@ -45,6 +45,11 @@ async function exportRole(item: ExportItem): Promise<void> {
   const role = await getRole(item.view, item.name);
   if (role === undefined) return;
   const isVault = item.target.product === 'vault';
+  if (role.allowed_domains_template)
+    item.report(
+      'warning',
+      'the target accepts an identity value of allowed_domains that is empty or has an @. With allow_subdomains, an empty one allows every name that ends in a dot; make sure that no entity has such a value',
+    );
   const narrowed = isVault ? forVault(item, role) : forOpenBao(item, role);
   const fields = fieldsOf<Role>({ ...role, ...narrowed }, DECISIONS);
   const { not_after_bound, allowed_ip_sans_cidr, serial_number_source, ...common } = fields;
