@@ -42,7 +42,7 @@ function fileStore(host: Host): TokenStore {
 function helperStore(host: Host, path: string, address: string): TokenStore {
   const call = async (operation: 'get' | 'store' | 'erase', input: string): Promise<string> => {
     const { spawnSync } = await import('node:child_process');
-    const env = { ...host.env, VAULT_ADDR: address, HOLDFAST_ADDR: address };
+    const env = { ...host.env, VAULT_ADDR: address, HOLDFAST_ADDR: address, BAO_ADDR: address };
     const done = spawnSync(path, [operation], { input, env, encoding: 'utf8' });
     if (done.status === 0) return done.stdout;
     const output = operation === 'get' ? done.stderr : done.stdout + done.stderr;

@@ -29,7 +29,7 @@ Flags come before arguments, as \`-name=value\` or \`-name value\`. Turn a boole
 
 const ENVIRONMENT = `## Environment variables
 
-A flag overrides its variable. Each \`VAULT_\` variable can also be spelled with \`HOLDFAST_\`, which takes precedence even when empty.
+A flag overrides its variable. Each \`VAULT_\` variable can also be spelled with \`HOLDFAST_\`, which takes precedence even when empty, or with OpenBao's \`BAO_\`, which comes last.
 The server's variables are in [Server configuration](../configuration.md#environment-variables).`;
 
 const EXIT_CODES = `## Exit codes

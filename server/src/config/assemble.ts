@@ -33,20 +33,26 @@ import { checkIndependence } from './witness-stanza.ts';
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 const OWN_PREFIX = 'HOLDFAST_';
+const OPENBAO_PREFIX = 'BAO_';
 
-/** Returns the environment with each `HOLDFAST_<name>` also set as `VAULT_<name>`, which it overrides. */
+/** Returns the environment in which `VAULT_<name>` is the first that is set of `HOLDFAST_<name>`, itself and `BAO_<name>`. */
 export function withHoldfastVariables(environment: Environment): Environment {
-  const own = Object.entries(environment)
-    .filter(([name]) => name.startsWith(OWN_PREFIX))
-    .map(([name, value]) => [`VAULT_${name.slice(OWN_PREFIX.length)}`, value]);
-  return { ...environment, ...Object.fromEntries(own) };
+  const renamed = (prefix: string) =>
+    Object.fromEntries(
+      Object.entries(environment)
+        .filter(([name]) => name.startsWith(prefix))
+        .map(([name, value]) => [`VAULT_${name.slice(prefix.length)}`, value]),
+    );
+  return { ...renamed(OPENBAO_PREFIX), ...environment, ...renamed(OWN_PREFIX) };
 }
 
 /** Rewrites the variable names in `text` to the names under which they were set. */
 export function withGivenNames(text: string, environment: Environment): string {
-  return text.replace(/\bVAULT_([A-Z0-9_]+)/g, (name, rest: string) =>
-    environment[OWN_PREFIX + rest] === undefined ? name : OWN_PREFIX + rest,
-  );
+  return text.replace(/\bVAULT_([A-Z0-9_]+)/g, (name, rest: string) => {
+    const isSource = (prefix: string) =>
+      name in environment && environment[prefix + rest] === environment[name];
+    return ([OWN_PREFIX, OPENBAO_PREFIX].find(isSource) ?? 'VAULT_') + rest;
+  });
 }
 
 /** Vault's default of both lease TTLs: 32 days. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BACKENDS } from '@holdfast/core/backends/backends';
 import { SAFETY_DEFAULTS } from '@holdfast/core/replication/dr/safety/settings';
-import { withHoldfastVariables } from './assemble.ts';
+import { withGivenNames, withHoldfastVariables } from './assemble.ts';
 import { parseConfig } from './load.ts';
 import { RAFT_DEFAULTS } from './raft-stanza.ts';
 import type { ServerConfig } from './server-config.ts';
@@ -395,6 +395,27 @@ test('HOLDFAST_ variables override VAULT_ variables', () => {
     VAULT_UI: 'true',
   });
   assert.deepEqual([environment['VAULT_API_ADDR'], environment['VAULT_UI']], ['http://b:1', 'true']);
+});
+
+test("OpenBao's variables count where no other spelling is set, and errors name them", () => {
+  const environment = withHoldfastVariables({
+    BAO_API_ADDR: 'http://a:1',
+    BAO_UI: 'false',
+    VAULT_UI: 'true',
+  });
+  assert.deepEqual([environment['VAULT_API_ADDR'], environment['VAULT_UI']], ['http://a:1', 'true']);
+  assert.equal(
+    withGivenNames('VAULT_API_ADDR VAULT_UI VAULT_TOKEN', environment),
+    'BAO_API_ADDR VAULT_UI VAULT_TOKEN',
+  );
+});
+
+test("the restrictions of Vault's later releases stop the start, and its reload interval is obeyed", () => {
+  assert.throws(() => withLine('deny_slash_in_templated_paths = true'), /each policy decides/);
+  assert.equal(withLine('deny_slash_in_templated_paths = false').warnings.length, 1);
+  assert.throws(() => listenerWith('operator_namespace_path = "ops"'), /chroot_namespace/);
+  const tls = 'tls_cert_file = "c"\ntls_key_file = "k"\ntls_reload_interval = "45s"';
+  assert.equal(read(`storage "inmem" {}\nlistener "tcp" {\n${tls}\n}`).listeners[0]?.tls?.reloadMs, 45_000);
 });
 
 test('JSON gives the same configuration as HCL', () => {

@@ -437,6 +437,9 @@ function rejectOthers(reader: BlockReader): void {
   reader.ignored('disable_request_limiter', 'limits of connections and requests are always on');
   const misplaced = 'it belongs at the top of the file; a listener has "cluster_address"';
   reader.unobeyed('cluster_addr', reader.string('cluster_addr'), isOneInterface, misplaced);
+  const operators = 'operator_namespace_path';
+  const isSet = (path: string) => path !== '';
+  reader.unobeyed(operators, reader.string(operators), isSet, '"chroot_namespace" confines a listener');
   reader.ignored('purpose', 'every listener serves the whole API');
   reader.ignored('agent_api', 'it is for agents, not for servers');
   reader.ignored('proxy_api', 'it is for proxies, not for servers');

@@ -51,6 +51,7 @@ const IGNORED: Readonly<Record<string, string>> = {
   disable_printable_check: 'paths with unprintable characters are always refused',
   disable_sealwrap: 'the seal wraps only the root key',
   administrative_namespace_path: 'only the root namespace manages the cluster',
+  operator_namespace_path: 'only the root namespace manages the cluster',
   observations: 'use the audit log instead',
   unsafe_cross_namespace_identity: 'a group has members only from its own namespace and its ancestors',
   auto_auth: FOR_AGENTS,
@@ -155,6 +156,14 @@ export function readSettings(file: string, root: HclObject, findings: Findings, 
     (allowed) => !allowed,
     'audit devices are enabled through the API',
   );
+  // Vault's changelog has the first name, and its code the second.
+  for (const name of ['deny_slash_in_templated_path', 'deny_slash_in_templated_paths'])
+    reader.unobeyed(
+      name,
+      reader.bool(name),
+      (denies) => denies,
+      'each policy decides that. Write those from Vault with allow_slashes_in_identity_templates=false, and remove this setting',
+    );
   for (const name of ['ha_storage', 'ha_backend']) {
     reader.refused(name, `one storage holds the data and elects the active node; ${USE_RAFT_HINT}`);
   }

@@ -94,7 +94,8 @@ export function readTls(
   if (disabled ?? !(byDefault || asked)) {
     const why = 'this listener has no TLS';
     if (verifyClient?.value) reader.ignored('tls_require_and_verify_client_cert', why);
-    if (reloadMs !== undefined) reader.ignored('tls_auto_reload', why);
+    if (reloadMs !== undefined)
+      for (const name of ['tls_auto_reload', 'tls_reload_interval']) reader.ignored(name, why);
     return undefined;
   }
   if (clientCaFile?.value && !verifyClient?.value)
@@ -154,11 +155,15 @@ function readKeyExchanges(reader: BlockReader): string | undefined {
   return undefined;
 }
 
+/** Vault turns the reload on with its interval, and OpenBao with a switch. */
 function readReload(reader: BlockReader): number | undefined {
-  const name = 'tls_auto_reload_interval';
+  const [ofVault, ofOpenBao] = ['tls_reload_interval', 'tls_auto_reload_interval'];
+  const given = reader.duration(ofVault);
   const isOn = reader.bool('tls_auto_reload')?.value ?? false;
-  const interval = reader.duration(name);
-  if (!isOn) {
+  const name = given?.value ? ofVault : ofOpenBao;
+  const interval = given?.value ? given : reader.duration(name);
+  if (name === ofVault) reader.ignored(ofOpenBao, `"${ofVault}" is set`);
+  else if (!isOn) {
     reader.ignored(name, 'it needs "tls_auto_reload"');
     return undefined;
   }
