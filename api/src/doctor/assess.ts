@@ -266,15 +266,13 @@ function untriedRoutes(visits: Visits): readonly Located[] {
   return visits.flatMap(({ node, report }) =>
     visits
       .map((other) => other.report)
+      .filter(({ role }) => role !== report.role)
+      .map((other) => ({ address: other.site_address ?? other.cluster_address, cluster: other.cluster_name }))
       .filter(
-        ({ role, cluster_address }) =>
-          role !== report.role &&
-          !report.checks.some(({ name, subject }) => name === 'network' && subject === cluster_address),
+        ({ address }) =>
+          !report.checks.some(({ name, subject }) => name === 'network' && subject === address),
       )
-      .map(({ cluster_address, cluster_name }) => ({
-        ...finding('route-untried', { address: cluster_address, cluster: cluster_name }),
-        node,
-      })),
+      .map((route) => ({ ...finding('route-untried', route), node })),
   );
 }
 

@@ -51,6 +51,9 @@ export type NodeFiles = {
 /** The subject of the check that a node's certificate is valid for `public_addr`. */
 export const PUBLIC_NAME = 'public_addr';
 
+/** The request header with the cluster address of the node whose report is wanted, if that is not the node that is asked. */
+export const NODE_HEADER = 'x-holdfast-node';
+
 export type Setting = {
   readonly name: string;
   /** The nodes that must agree on it. */
@@ -77,6 +80,8 @@ export type NodeReport = Cluster &
     /** ms since 1970. */
     readonly time: number;
     readonly public_addr: string;
+    /** The `host:port` of `site_addr`, which other clusters dial in place of the nodes' own addresses. */
+    readonly site_address?: string;
     /** Whether the caller's token is of the kind that every cluster of the replication set accepts. */
     readonly token_is_portable: boolean;
     /** The addresses of this cluster's nodes, including this one. */
@@ -128,8 +133,25 @@ export function onHostOf(clusterAddress: string, apiAddress: string): string {
   return `${apiAddress.startsWith('http:') ? 'http' : 'https'}://${hostOf(clusterAddress)}${port}`;
 }
 
-/** Returns the API address of a node that `report` lists. One that several nodes share is that of a load balancer. */
+/** Whether the nodes of a cluster are reached only through the address of their site, as pods are. */
+export function isBehindOneAddress({ site_address, api_address, nodes }: NodeReport): boolean {
+  const known = nodes.map((node) => node.api_address).filter(Boolean);
+  return site_address !== undefined && known.length > 1 && known.every((one) => one === api_address);
+}
+
+/** Returns the name of a node that `report` lists. Pods have the same names at both sites. */
+export function nodeNameOf(node: NodeAddresses, report: NodeReport): string {
+  return isBehindOneAddress(report)
+    ? `${report.cluster_name}/${node.cluster_address}`
+    : authorityOf(nodeAddressOf(node, report));
+}
+
+/**
+ * Returns the API address at which to ask for a node that `report` lists. Without a site address, one that several nodes share is
+ * that of a load balancer, which the operator can bypass.
+ */
 export function nodeAddressOf({ api_address, cluster_address }: NodeAddresses, report: NodeReport): string {
+  if (isBehindOneAddress(report)) return report.api_address;
   const isShared = report.nodes.filter((node) => node.api_address === api_address).length > 1;
   return api_address === '' || isShared ? onHostOf(cluster_address, report.api_address) : api_address;
 }

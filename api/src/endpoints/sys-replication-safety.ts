@@ -132,7 +132,8 @@ export const sysReplicationDrDoctorNode = declareSys({
   path: 'replication/dr/doctor/node',
   synopsis: 'Checks this node as a part of its deployment.',
   description: `Each node responds for itself, a standby node too. It checks its configuration, its certificates, its routes to the other nodes, the witness,
-the backups, the public name and the on-call token. It also lists the other nodes, the settings on which they must agree, and the checksums of its generated files.`,
+the backups, the public name and the on-call token. It also lists the other nodes, the settings on which they must agree, and the checksums of its generated files.
+With the header X-Holdfast-Node, the request is relayed to the node of this cluster that has that cluster address, as \`host:port\`.`,
   fields: {
     ...DR_OPERATION_TOKEN,
     on_call_token: {

@@ -5,9 +5,11 @@
 import { finding } from '../doctor/findings.ts';
 import {
   authorityOf,
+  isBehindOneAddress,
   type NodeAddresses,
   type NodeReport,
   nodeAddressOf,
+  nodeNameOf,
   peerAddressesOf,
 } from '../doctor/report.ts';
 import type { Cluster } from '../failover.ts';
@@ -32,8 +34,12 @@ export type Examiner = {
   readonly onCallToken: string;
   /** Reads sys/health without a token, but verifies the certificate. */
   health(address: string): Promise<NodeHealth | Obstacle>;
-  report(address: string, token: string): Promise<Visit | Obstacle>;
+  /** With `behind`, the node at `address` relays the request to the node with that cluster address. */
+  report(address: string, token: string, behind?: string): Promise<Visit | Obstacle>;
 };
+
+/** A node to visit. One that is `behind` its site's address has its cluster address there, and a `name` of its own. */
+type Target = Cluster & { readonly behind?: string; readonly name?: string };
 
 /**
  * Each round follows the addresses that the last one found. The longest path leads from a standby node of one secondary, via the
@@ -56,7 +62,8 @@ export async function examineNodes(
   const readPublic = () => (isVerified(public_addr) ? examiner.health(public_addr) : UNVERIFIED);
   const publicHealth = public_addr === '' ? undefined : await readPublic();
 
-  const visit = async ({ api_address: address, cluster_id }: Cluster) => {
+  const visit = async (target: Target) => {
+    const { api_address: address, cluster_id, behind } = target;
     const token = await tokenFor(
       {
         address,
@@ -68,16 +75,17 @@ export async function examineNodes(
       tokens,
       { given: examiner.addresses, status, reports: reports() },
     );
-    const found = typeof token === 'string' ? await examiner.report(address, token) : token;
-    obstacles.set(address, 'problem' in found ? found : undefined);
+    const found = typeof token === 'string' ? await examiner.report(address, token, behind) : token;
+    obstacles.set(keyOf(target), 'problem' in found ? found : undefined);
     if ('report' in found && !hasReport(reports(), found.report.cluster_id, found.report)) visits.push(found);
   };
 
   const given = examiner.addresses.map((api_address) => ({ api_address, cluster_name: '', cluster_id: '' }));
   // The last round may have identified the cluster of a node, or confirmed its address.
-  const isDue = ({ api_address: address }: Cluster) =>
-    !obstacles.has(address) || [OTHER_CLUSTER, UNCONFIRMED].some((one) => one === obstacles.get(address));
-  const visitAll = (nodes: readonly Cluster[]) => Promise.all(distinct(nodes).filter(isDue).map(visit));
+  const isDue = (target: Target) =>
+    !obstacles.has(keyOf(target)) ||
+    [OTHER_CLUSTER, UNCONFIRMED].some((one) => one === obstacles.get(keyOf(target)));
+  const visitAll = (nodes: readonly Target[]) => Promise.all(distinct(nodes).filter(isDue).map(visit));
 
   const { report: first } = examiner.first;
   const surveyed = sites.flatMap((site) => site.nodes.map(({ api_address }) => ({ ...site, api_address })));
@@ -96,21 +104,25 @@ export async function examineNodes(
   ];
   return {
     visits: visits
-      .map((one) => ({ ...one, node: authorityOf(nodeAddressOf(one.report, one.report)) }))
+      .map((one) => ({ ...one, node: nodeNameOf(one.report, one.report) }))
       .toSorted((one, other) => orderOf(one).localeCompare(orderOf(other))),
-    missing: distinct(unvisited).map(({ api_address, cluster_name, cluster_id }) => ({
-      node: authorityOf(api_address),
-      cluster_name,
-      cluster_id,
-      ...(obstacles.get(api_address) ?? { problem: finding('other-node') }),
+    missing: distinct(unvisited).map((target) => ({
+      node: target.name ?? authorityOf(target.api_address),
+      cluster_name: target.cluster_name,
+      cluster_id: target.cluster_id,
+      ...(obstacles.get(keyOf(target)) ?? { problem: finding('other-node') }),
     })),
     publicHealth,
   };
 }
 
-/** Returns each address once, with the last cluster that is named for it. */
-function distinct(nodes: readonly Cluster[]): readonly Cluster[] {
-  return [...new Map(nodes.map((node) => [node.api_address, node])).values()];
+function keyOf({ api_address, name }: Target): string {
+  return name ?? api_address;
+}
+
+/** Returns each node once, with the last cluster that is named for it. */
+function distinct(nodes: readonly Target[]): readonly Target[] {
+  return [...new Map(nodes.map((node) => [keyOf(node), node])).values()];
 }
 
 function orderOf({ report, node }: Examination['visits'][number]): string {
@@ -122,11 +134,15 @@ function hasReport(reports: readonly NodeReport[], clusterId: string, node: Node
 }
 
 /** Returns the nodes that have not reported. A cluster's own list replaces what its peers know of it. */
-function unreportedIn(reports: readonly NodeReport[]): readonly Cluster[] {
+function unreportedIn(reports: readonly NodeReport[]): readonly Target[] {
   const members = reports.flatMap((report) =>
     report.nodes
       .filter((node) => !hasReport(reports, report.cluster_id, node))
-      .map((node) => ({ ...report, api_address: nodeAddressOf(node, report) })),
+      .map((node) => ({
+        ...report,
+        api_address: nodeAddressOf(node, report),
+        ...(isBehindOneAddress(report) && { behind: node.cluster_address, name: nodeNameOf(node, report) }),
+      })),
   );
   const ofPeers = reports
     .flatMap(({ peers }) => peers)

@@ -8,6 +8,7 @@
  * the processor's caches.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
+import { NODE_HEADER } from '@holdfast/api/doctor/report';
 import { concatInSteps, EMPTY } from '@holdfast/core/base/bytes';
 import { anonymous, type Charge, COPIES } from '@holdfast/core/base/charge';
 import type { Entropy } from '@holdfast/core/base/env';
@@ -30,6 +31,7 @@ import {
   type Ingress,
   type ListenerRules,
   MISDIRECTED,
+  NODE_PATH,
   ORIGIN_HEADER,
   writeOrigin,
 } from './forward-protocol.ts';
@@ -89,12 +91,13 @@ export function createApiCalls(deps: {
   readonly forwarder: Forwarder;
   /** Forwards to the cluster that this one has switched over to. */
   readonly toSuccessor: Forwarder;
+  /** Relays the doctor's requests, without disturbing the connections to the active node. */
+  readonly toNode: Forwarder;
   readonly forwards: boolean;
   readonly isOnWorker: boolean;
   /** The request timeout for listeners without a limit of their own, ms. */
   readonly requestMsMax: number;
 }): ApiCalls {
-  const { forwarder } = deps;
   const awaitCohortStart = createCohorts();
   const parsing = new FairQueue(PARSING_MAX);
   /** Looks up the token before the request takes a share. Core does that for a small request, when it authenticates. */
@@ -190,8 +193,10 @@ export function createApiCalls(deps: {
     const inCluster = (): Promise<HttpResult | Relayed> => {
       if (handler.elsewhere === undefined) return here();
       if (call.ingress.believed !== undefined) return here().then(orMisdirected);
-      const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding };
+      const node = url === NODE_PATH && !noForwarding ? request.headersDistinct[NODE_HEADER]?.[0] : undefined;
+      const head = { method, path: target.path.slice(API_PREFIX.length), noForwarding, node };
       const hidesAddresses = rules.redacted.includes('leader_address');
+      const forwarder = node === undefined ? deps.forwarder : deps.toNode;
       return runRequest({ handler, forwarder, head, url, hidesAddresses, here, outgoing });
     };
     try {

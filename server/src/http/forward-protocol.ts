@@ -13,6 +13,10 @@ import type { Peer } from './proxy-header.ts';
 
 /** The TLS server name by which a standby node selects the active node's service on the cluster port. */
 export const ACTIVE_NAME = 'active.node.holdfast.internal';
+/** The TLS server name by which a node reaches any other node of its cluster, with a request for NODE_PATH. */
+export const NODE_NAME = 'any.node.holdfast.internal';
+/** The only path that is relayed to a node of the caller's choice. */
+export const NODE_PATH = '/v1/sys/replication/dr/doctor/node';
 /** The TLS server name by which a former primary forwards the requests that still reach it after a switchover. */
 export const SUCCESSOR_REQUESTS_NAME = 'requests.replication.holdfast.internal';
 export const ALPN_REQUESTS = 'holdfast_requests_v1';

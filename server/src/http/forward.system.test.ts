@@ -8,6 +8,7 @@ import { certify } from '@holdfast/core/base/x509/testing/authority';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { skippedTime } from '../testing/system-env.ts';
+import { NODE_PATH } from './forward-protocol.ts';
 import { RETIRED_CERTIFICATE_MS_MAX } from './forwarded.ts';
 import { testCertificates } from './testing/certificates.ts';
 import { exchange, OK, RawClient } from './testing/edge.ts';
@@ -370,6 +371,31 @@ test('a chroot goes with the request, and its client is never redirected', async
     active.edge.requests.map(({ listener }) => listener.chroot),
     ['red/app/'],
   );
+});
+
+test('a standby node accepts the request of the doctor from another node, and no other request', async () => {
+  const lead: Lead = { active: undefined };
+  const held: { material?: typeof material } = { material };
+  await using standby = await openNode(lead, material, { node: { nodeMaterial: () => held.material } });
+  const named: (string | undefined)[] = [];
+  await using asked = await openNode(lead, material, {
+    node: {
+      async elsewhere({ node, refused }) {
+        if (refused) return undefined;
+        named.push(node);
+        return { kind: 'forward', to: standby, material, isForNode: true };
+      },
+    },
+  });
+  const send = async (path: string) => {
+    await exchange(asked.edge.port, 'PUT', path, { body: '{}', headers: ['X-Holdfast-Node: b:8201'] });
+    return [standby, asked].map(({ edge }) => edge.requests.splice(0).length);
+  };
+  assert.deepEqual(await send(NODE_PATH), [1, 0]);
+  assert.deepEqual(await send('/v1/sys/seal'), [0, 1]);
+  delete held.material;
+  assert.deepEqual(await send(NODE_PATH), [0, 1]);
+  assert.deepEqual(named, ['b:8201', undefined, 'b:8201']);
 });
 
 test('a connection outlasts its certificate only briefly, and a request then waits for the new one', async (t) => {

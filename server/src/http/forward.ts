@@ -29,6 +29,7 @@ import {
   CLOSE_HEADER,
   FORWARDED_HEAD_BYTES_MAX,
   MISDIRECTED,
+  NODE_NAME,
   ORIGIN_HEADER,
   SUCCESSOR_REQUESTS_NAME,
 } from './forward-protocol.ts';
@@ -106,6 +107,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
     if (
       known !== undefined &&
       known.destination.to.clusterAddress === destination.to.clusterAddress &&
+      known.destination.isForNode === destination.isForNode &&
       sameMaterial(known.destination.material, destination.material)
     ) {
       return known;
@@ -164,7 +166,7 @@ function tenantOf({ request: { headers, url = '' }, chroot = '' }: Outgoing): Ow
  * An agent whose connections all use TLS to `destination`. Node's HTTPS agent would copy and compare the TLS options for each
  * request.
  */
-function agentOf({ material, pin, to }: ForwardDestination, connectMsMax: number): Agent {
+function agentOf({ material, pin, to, isForNode }: ForwardDestination, connectMsMax: number): Agent {
   const address = hostAndPortOf(new URL(to.clusterAddress));
   const options: ConnectionOptions = {
     ...address,
@@ -173,7 +175,7 @@ function agentOf({ material, pin, to }: ForwardDestination, connectMsMax: number
     // One TLS context for all connections: parsing the certificates again costs more than a handshake.
     ...clusterTls(material),
     ALPNProtocols: [ALPN_REQUESTS, caHint(material.authority)],
-    servername: pin === undefined ? ACTIVE_NAME : SUCCESSOR_REQUESTS_NAME,
+    servername: pin !== undefined ? SUCCESSOR_REQUESTS_NAME : isForNode ? NODE_NAME : ACTIVE_NAME,
     // The server name only selects the service. The CA of a cluster's nodes signs nothing else, but that of a replication set
     // signs every secondary, so the key is pinned.
     checkServerIdentity: (_name, shown) =>

@@ -17,6 +17,8 @@ import {
   FORWARDED_HEAD_BYTES_MAX,
   type Ingress,
   MISDIRECTED,
+  NODE_NAME,
+  NODE_PATH,
   ORIGIN_HEADER,
   readOrigin,
   SUCCESSOR_REQUESTS_NAME,
@@ -32,9 +34,23 @@ export const RETIRED_CERTIFICATE_MS_MAX: number = 3 * NODE_ECHO_MS;
 
 /** The cluster port service through which the active node receives requests from its standby nodes. */
 export function forwardedRequests(front: Front, handler: () => RequestHandler | undefined): Service {
-  const material = () => handler()?.forwardedBy?.();
+  return fromOwnCluster(front, ACTIVE_NAME, () => handler()?.forwardedBy?.());
+}
+
+/** The service through which any unsealed node receives the doctor's request, from the node that the doctor can reach. */
+export function nodeRequests(front: Front, handler: () => RequestHandler | undefined): Service {
+  return fromOwnCluster(front, NODE_NAME, () => handler()?.nodeMaterial?.(), NODE_PATH);
+}
+
+function fromOwnCluster(
+  front: Front,
+  name: string,
+  material: Service['material'],
+  onlyPath?: string,
+): Service {
   const callers = new WeakMap<object, { readonly certificate: Bytes; validUntil: number }>();
-  const server = serverOf(front, async (socket) => {
+  const server = serverOf(front, async (socket, url) => {
+    if (onlyPath !== undefined && url !== onlyPath) return undefined;
     const [current, caller, now] = [material(), callers.get(socket), performance.now()];
     if (current === undefined || caller === undefined) return undefined;
     if (Buffer.compare(caller.certificate, current.identity.certificate) === 0)
@@ -42,7 +58,7 @@ export function forwardedRequests(front: Front, handler: () => RequestHandler | 
     return now < caller.validUntil ? {} : undefined;
   });
   return {
-    name: ACTIVE_NAME,
+    name,
     alpn: ALPN_REQUESTS,
     material,
     accept(socket, certificate) {
@@ -81,7 +97,7 @@ export function predecessorRequests(
 /** Creates the HTTP server. `admit` identifies the sender, or returns undefined if this node accepts no request from it. */
 function serverOf(
   front: Front,
-  admit: (socket: Socket) => Promise<Pick<Ingress, 'fromPredecessor'> | undefined>,
+  admit: (socket: Socket, url: string | undefined) => Promise<Pick<Ingress, 'fromPredecessor'> | undefined>,
 ): Server {
   const server = createServer({
     maxHeaderSize: FORWARDED_HEAD_BYTES_MAX,
@@ -96,8 +112,8 @@ function serverOf(
   server.maxHeadersCount = 0;
 
   // A node that is being sealed cannot identify the sender.
-  const senderOf = ({ socket }: IncomingMessage) =>
-    admit(socket instanceof Channel ? socket.carrier : socket).catch(() => undefined);
+  const senderOf = ({ socket, url }: IncomingMessage) =>
+    admit(socket instanceof Channel ? socket.carrier : socket, url).catch(() => undefined);
 
   const take = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     lingerAfterEarlyResponse(request, response);

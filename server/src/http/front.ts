@@ -120,6 +120,7 @@ export function createFront(deps: FrontDeps): Front {
     ownerOf: deps.ownerOf,
     forwarder: measuredForwarder(createForwarder(deps.log, deps.multiplier), deps.metrics),
     toSuccessor: createForwarder(deps.log),
+    toNode: createForwarder(deps.log, deps.multiplier),
     forwards: deps.forwards ?? true,
     isOnWorker: deps.worker !== undefined,
   });

@@ -7,7 +7,12 @@ import type { IncomingMessage } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ACTIVE_NODE_WAIT_MS_MAX } from '@holdfast/core/base/limits';
 import { Refusal } from '@holdfast/core/base/refusal';
-import type { ForwardTarget, HttpResult, RequestHandler } from '@holdfast/core/requests/kernel/answer';
+import type {
+  ForwardTarget,
+  HttpResult,
+  RequestHandler,
+  RequestHead,
+} from '@holdfast/core/requests/kernel/answer';
 import type { Forwarder, Outgoing } from './forward.ts';
 import { CLOSE_HEADER } from './forward-protocol.ts';
 
@@ -31,7 +36,7 @@ const UNREACHABLE = 'this node cannot reach the active node, and the request did
 export async function runRequest(options: {
   readonly handler: RequestHandler;
   readonly forwarder: Forwarder;
-  readonly head: { readonly method: string; readonly path: string; readonly noForwarding: boolean };
+  readonly head: Pick<RequestHead, 'method' | 'path' | 'noForwarding' | 'node'>;
   /** Path and query as received. Undefined when the client must not be redirected. */
   readonly url: string | undefined;
   /** The listener has `redact_addresses`, so its clients may be unable to reach a node by its own address. */

@@ -22,6 +22,24 @@ async function cluster(count = 3) {
   return { nodes, active, others: others as [Node, Node], put, get };
 }
 
+test('a request for one node is relayed only to another node of the cluster', async () => {
+  const { nodes, active, others } = await cluster();
+  await nodes.until('the others are unsealed', () =>
+    others.every(({ vault }) => vault.nodeMaterial?.() !== undefined),
+  );
+  const head = { method: 'PUT', path: 'sys/replication/dr/doctor/node', noForwarding: false };
+  const target = (node: string, refused = false) => active.vault.elsewhere?.({ ...head, node, refused });
+  const other = `${others[0].name}.test:8201`;
+  await nodes.settle(active.vault.core.ha.members());
+  assert.partialDeepStrictEqual(await target(other), {
+    to: { clusterAddress: `https://${other}` },
+    isForNode: true,
+  });
+  assert.equal(await target(other, true), undefined);
+  for (const node of [`${active.name}.test:8201`, 'stranger.test:8201', ''])
+    assert.equal(await target(node), undefined);
+});
+
 test('one of three nodes is active; the others report standby and forward to it', async () => {
   const { nodes, active, others, put, get } = await cluster();
   assert.equal(active.state, 'active');

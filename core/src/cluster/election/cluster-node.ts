@@ -130,6 +130,7 @@ export async function createClusterNode(deps: ClusterNodeDeps): Promise<ClusterN
       leadershipOf(loop.state)?.isCertain() && vault().node.isServing()
         ? vault().node.cluster()?.tls
         : undefined,
+    nodeMaterial: () => vault().node.cluster()?.tls,
     commitVersion: () => commitVersionOf(loop.state),
     isPredecessor: async (certificate) => (await vault().isPredecessor?.(certificate)) === true,
     refreshHeaders: async () => vault().refreshHeaders?.(),

@@ -3,6 +3,7 @@ import { CONVERSION_PATH } from '@holdfast/api/conversion-status';
 import { ACTIVE_NODE_WAIT_MS_MAX, LEASE_TRY_MS_MIN } from '../../base/limits.ts';
 import { NotServing } from '../../base/refusal.ts';
 import { DatabaseUnreachable } from '../../model/ha/state.ts';
+import { dialAddress } from '../../replication/link/enroll/address.ts';
 import type { ForwardTarget, RequestHead } from '../../requests/kernel/answer.ts';
 import type { ActiveNode } from './commit-version.ts';
 import type { ClusterParts } from './election.ts';
@@ -25,6 +26,8 @@ export async function findDestination(
 ): Promise<ForwardTarget | undefined> {
   const { env, database, exclusiveUse, membership } = parts;
   const { path, noForwarding, refused, sentTo } = head;
+  if (head.node !== undefined)
+    return refused ? undefined : (sentTo ?? namedNode(parts, current(), head.node));
   if (
     sentTo !== undefined &&
     REPLACES_KEYS.test(path) &&
@@ -80,6 +83,17 @@ function activeNode(
   const material = vault.node.cluster()?.tls;
   if (!noForwarding && to.clusterAddress !== '') return material && { kind: 'forward', to, material };
   return to.apiAddress === '' ? undefined : { kind: 'redirect', apiAddress: to.apiAddress };
+}
+
+/** Returns the other node of this cluster that has the cluster address `address`. No other address is ever dialed. */
+function namedNode(
+  { membership }: ClusterParts,
+  { vault }: VaultInstance,
+  address: string,
+): ForwardTarget | undefined {
+  const to = membership.otherNodes().find(({ clusterAddress }) => dialAddress(clusterAddress) === address);
+  const material = vault.node.cluster()?.tls;
+  return to && material && { kind: 'forward', to, material, isForNode: true };
 }
 
 function succeeds(promise: Promise<void>): Promise<boolean> {

@@ -85,6 +85,7 @@ function facadeOf(life: Lifecycle, joins: JoinRequests): RaftNode {
         ? joins.searchNow().then(() => handle(life, request))
         : handle(life, request),
     forwardedBy: () => life.vault.forwardedBy?.(),
+    nodeMaterial: () => life.vault.nodeMaterial?.(),
     commitVersion: () => life.vault.commitVersion?.(),
     isPredecessor: async (certificate) => (await life.vault.isPredecessor?.(certificate)) === true,
     refreshHeaders: async () => life.vault.refreshHeaders?.(),

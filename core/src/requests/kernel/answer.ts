@@ -46,6 +46,8 @@ export type ForwardTarget =
       readonly kind: 'forward';
       readonly to: Pick<NodeInfo, 'apiAddress' | 'clusterAddress'>;
       readonly material: TlsMaterial;
+      /** The request is for the node `to` itself, whatever its role. */
+      readonly isForNode?: true;
     }
   /** Redirect the client to the active node (307). */
   | { readonly kind: 'redirect'; readonly apiAddress: string };
@@ -55,6 +57,8 @@ export type RequestHead = {
   readonly method: string;
   readonly path: string;
   readonly noForwarding: boolean;
+  /** The cluster address of the node whose report the doctor asks for. */
+  readonly node?: string | undefined;
   /** The previous forward target did not accept the request. */
   readonly refused?: boolean;
   /** This node has already returned `misdirected`, so a performance standby does not try the request again. */
@@ -76,6 +80,8 @@ export interface RequestHandler {
    * not the active node and accepts none. Called for each of their connections and requests. Absent on a single-node cluster.
    */
   forwardedBy?(): TlsMaterial | undefined;
+  /** The same identity on any unsealed node, for requests that are meant for that node itself. */
+  nodeMaterial?(): TlsMaterial | undefined;
   /**
    * The commit version that the active node reports to a performance standby node (`cluster/election/commit-version.ts`). Called
    * for each query.

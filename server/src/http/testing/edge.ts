@@ -32,7 +32,7 @@ export type EdgeOptions = {
   readonly handle?: (request: Request) => Promise<HttpResult>;
   readonly cors?: CorsRules;
   /** For a node of a multi-node cluster. */
-  readonly node?: Pick<RequestHandler, 'elsewhere' | 'forwardedBy'>;
+  readonly node?: Pick<RequestHandler, 'elsewhere' | 'forwardedBy' | 'nodeMaterial'>;
   readonly front?: Partial<FrontDeps>;
   readonly connectionsMax?: number;
   readonly handshakeMsMax?: number;

@@ -8,7 +8,7 @@ import { clusterPort } from '../../cluster/port.ts';
 import { nodeCrypto } from '../../crypto/node-crypto.ts';
 import { directLibraries } from '../../libraries/direct.ts';
 import { systemEnv } from '../../testing/system-env.ts';
-import { forwardedRequests } from '../forwarded.ts';
+import { forwardedRequests, nodeRequests } from '../forwarded.ts';
 import { type Edge, type EdgeOptions, openEdge } from './edge.ts';
 
 /** Which node answers the API; undefined while there is none. */
@@ -73,7 +73,7 @@ export async function openNode(lead: Lead, material: TlsMaterial, options: EdgeO
     accepted.push(socket);
     service.accept(socket, certificate);
   };
-  const served = await cluster.serve([{ ...service, accept }]);
+  const served = await cluster.serve([{ ...service, accept }, nodeRequests(edge.front, () => edge.handler)]);
   const node: Node = {
     edge,
     clusterAddress: `https://127.0.0.1:${port}`,

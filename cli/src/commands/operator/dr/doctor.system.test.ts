@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { type TestContext, test } from 'node:test';
-import type { NodeReport } from '@holdfast/api/doctor/report';
+import { NODE_HEADER, type NodeReport } from '@holdfast/api/doctor/report';
 import { workspace } from '@holdfast/server/deploy/testing/example';
 import { run } from '../../../run.ts';
 import { fakeServer } from '../../../testing/fake-server.ts';
@@ -66,6 +66,31 @@ test('a failure exits with 2, and an unknown node only with -strict', async (t) 
   assert.match(await doctor('-strict'), /^2 /);
   two.answer(`${DOCTOR}/node`, report(1, { cluster_id: 'b', active: true }));
   assert.match(await doctor(), /^2 .* Split brain/);
+});
+
+test('pods are visited through the address of their site, and one that is down is missing', async (t) => {
+  const { one, report, doctor } = await cluster(t);
+  const nodes = [0, 1, 2].map((at) => ({
+    api_address: one.address,
+    cluster_address: `vault-${at}.test:8201`,
+  }));
+  const down = new Set<unknown>();
+  one.answer(HEALTH, json({ sealed: false, cluster_id: 'a' }));
+  one.answer(`${DOCTOR}/node`, (asked) => {
+    const wanted = asked.at(-1)?.headers[NODE_HEADER];
+    if (down.has(wanted)) return json({ errors: ['it is down'] }, 503);
+    const node = nodes.find(({ cluster_address }) => cluster_address === wanted) ?? nodes[0];
+    return report(0, { ...node, nodes, active: wanted === undefined, site_address: 'a.test:8201' })();
+  });
+  assert.match(
+    await doctor('-strict'),
+    /^0 .* a\/vault-0\S+ .* a\/vault-1\S+ .* a\/vault-2\S+ .* healthy: 3 nodes checked/,
+  );
+  down.add('vault-2.test:8201');
+  assert.match(
+    await doctor('-strict'),
+    /^2 .* on a\/vault-2.test:8201 The node gave no report: it is down.* 1 of 3 known/,
+  );
 });
 
 test('on a cluster that follows no primary, the error says what to type', async (t) => {

@@ -3,7 +3,7 @@
  * the measured offset of its clock. Requests follow no redirect, so a token is sent only to an address that was verified.
  */
 import { finding } from '@holdfast/api/doctor/findings';
-import { authorityOf, type NodeReport } from '@holdfast/api/doctor/report';
+import { authorityOf, NODE_HEADER, type NodeReport } from '@holdfast/api/doctor/report';
 import type { AnyStatus } from '@holdfast/api/dr-status';
 import type { Examiner } from '@holdfast/api/survey/examine';
 import type { Examination, Survey, Visit } from '@holdfast/api/survey/survey';
@@ -42,7 +42,10 @@ export async function examineDeployment(
     ...options,
     first,
     health: (address) => healthOf(clientAt(client, address, '', HEALTH_MS_MAX), address).catch(obstacleOf),
-    report: (address, token) => visit(clientAt(client, address, token, REPORT_MS_MAX), options),
+    report(address, token, behind) {
+      const there = clientAt(client, address, token, REPORT_MS_MAX);
+      return visit(behind === undefined ? there : there.with({ headers: [[NODE_HEADER, behind]] }), options);
+    },
   });
   return { ...survey, role };
 }

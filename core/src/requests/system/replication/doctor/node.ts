@@ -2,7 +2,7 @@
  * The doctor's checks of this node: replication, backups, plugins, and either the given on-call token or the caller's own.
  * `token_is_portable` says whether the caller's token also works on a DR secondary.
  */
-import type { NodeAddresses, NodeReport } from '@holdfast/api/doctor/report';
+import { NODE_HEADER, type NodeAddresses, type NodeReport } from '@holdfast/api/doctor/report';
 import { sysReplicationDrDoctorNode } from '@holdfast/api/endpoints/sys-replication-safety';
 import { Refusal } from '../../../../base/refusal.ts';
 import { callerOf } from '../../../../model/logical/caller.ts';
@@ -19,7 +19,11 @@ import { type Core, systemRoute, tokenDeps } from '../../../kernel/core.ts';
 import { unregisteredChecks } from '../../plugins/unregistered.ts';
 
 export const doctorNodeRoute = systemRoute(sysReplicationDrDoctorNode, {
-  async update({ core, caller, fields }) {
+  async update({ core, caller, fields, request }) {
+    // The request is served here if it could not be relayed.
+    const wanted = request.headers[NODE_HEADER];
+    if (wanted !== undefined && wanted !== dialAddress(core.config.clusterAddress))
+      throw new Refusal(503, `${wanted} is down or sealed, or is not a node that this one can reach`);
     const { clock } = core.env;
     const ofToken = fields.on_call_token
       ? onCallTokenChecks(await callerOfToken(core, fields.on_call_token), clock.now())
