@@ -36,7 +36,7 @@ import { reportDisk } from './disk-metrics.ts';
 import type { Edges } from './edges.ts';
 import { Budget, type SharedBudget, sharedBudget } from './http/budget.ts';
 import { ConnectionPool } from './http/connection-pool.ts';
-import { forwardedRequests, predecessorRequests } from './http/forwarded.ts';
+import { forwardedRequests, nodeRequests, predecessorRequests } from './http/forwarded.ts';
 import { createFront, type Front, type FrontDeps } from './http/front.ts';
 import { type Listener, openListener } from './http/listener.ts';
 import { STATUS_PAGE_FILES, statusPage } from './http/status-page.ts';
@@ -120,6 +120,7 @@ export async function startServer(options: {
     log,
     metrics: registry,
     faults: faultReader(registry, clock),
+    awaitsInitialization: () => registration?.awaitsInitialization() === true,
     ...(config.entryBytesMax !== undefined && { entryBytesMax: config.entryBytesMax }),
   };
   let handler: Vault | undefined;
@@ -261,7 +262,11 @@ export async function startServer(options: {
       const { openWitness } = await import('./witness/open.ts');
       witness = await openWitness(config.witness, log.named('witness'));
     }
-    const forStandbys = [forwardedRequests(front, () => handler), commitVersions(() => handler)];
+    const forStandbys = [
+      forwardedRequests(front, () => handler),
+      nodeRequests(front, () => handler),
+      commitVersions(() => handler),
+    ];
     open = await openVault({
       current: () => config,
       env,

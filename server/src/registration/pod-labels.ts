@@ -4,6 +4,8 @@ import type { PodConfig } from '../config/registration-stanza.ts';
 import { callKubernetes, inClusterAccess, podsPath } from '../outside/kubernetes/api.ts';
 import { NOT_SERVING, type Registry, type ServiceState } from './registry.ts';
 
+export const EMPTY_LABEL = 'holdfast-empty';
+
 /** Restores labels that something else has changed. A patch that changes nothing is not stored. */
 const REFRESH_MS = 60_000;
 
@@ -16,6 +18,7 @@ export function podLabels(
   const path = `${podsPath(namespace)}/${encodeURIComponent(podName)}`;
   const publish = async (state: ServiceState, signal: Signal): Promise<void> => {
     const labels = {
+      [EMPTY_LABEL]: String(state.empty === true),
       'vault-active': String(state.active),
       'vault-initialized': String(state.initialized),
       'vault-perf-standby': String(state.performanceStandby),

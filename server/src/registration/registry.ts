@@ -10,6 +10,8 @@ export type ServiceState = {
   readonly sealed: boolean;
   readonly active: boolean;
   readonly performanceStandby: boolean;
+  /** The storage is open and holds no data. A node that starts or stops is not `initialized` either, but may have data. */
+  readonly empty?: boolean;
 };
 
 /** The state before the storage is open, and after the server has stopped. */
