@@ -370,6 +370,7 @@ test('a request gets 503 when the server did not start, and when that takes long
     await using edge = await openEdge({ front: { handler: () => undefined, started, startMsMax: 1 } });
     const got = await exchange(edge.port, 'GET', '/v1/sys/health');
     assert.deepEqual([got?.status, errors(got?.body)], [503, ['server is starting, try again']]);
+    assert.equal((await exchange(edge.port, 'GET', '/v1/sys/health?sealedcode=200'))?.status, 200);
   }
 });
 

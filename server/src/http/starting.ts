@@ -25,7 +25,8 @@ const PROBE_MS_MAX = 500;
 
 /** Waits a limited time for startup. Returns the response to send if startup has not succeeded by then. */
 export async function awaitStart(start: Start, { path, query }: RequestTarget): Promise<HttpResult> {
-  const isProbe = path === `${API_PREFIX}sys/health` && start.isConverting?.() === true;
+  const isHealth = path === `${API_PREFIX}sys/health`;
+  const isProbe = isHealth && start.isConverting?.() === true;
   const waiting = new AbortController();
   const ms = start.startMsMax ?? (isProbe ? PROBE_MS_MAX : START_MS_MAX);
   await Promise.race([
@@ -33,18 +34,18 @@ export async function awaitStart(start: Start, { path, query }: RequestTarget): 
     pause(ms, undefined, { signal: waiting.signal }).catch(() => undefined),
   ]);
   waiting.abort();
-  return isProbe ? sealedHealth(query['sealedcode']?.[0] ?? '') : refusalResult(startingRefusal());
+  // A liveness probe accepts a sealed node, and must not end a slow start.
+  const [code = ''] = (isHealth && query['sealedcode']) || [];
+  const status = /^[2-5]\d\d$/.test(code) ? Number(code) : 503;
+  return isProbe ? sealedHealth(status) : { ...refusalResult(startingRefusal()), status };
 }
 
 export function startingRefusal(): Refusal {
   return new Refusal(503, 'server is starting, try again');
 }
 
-/**
- * The `sys/health` response during a storage conversion. It reports the node as sealed, which a liveness probe accepts, so that
- * the probe does not kill the conversion.
- */
-function sealedHealth(code: string): HttpResult {
+/** The `sys/health` response during a storage conversion, which reports the node as sealed. */
+function sealedHealth(status: number): HttpResult {
   const health = {
     initialized: true,
     sealed: true,
@@ -52,6 +53,5 @@ function sealedHealth(code: string): HttpResult {
     storage_problem: 'the storage is being converted to a new format',
     storage_problem_code: 'converting',
   };
-  const status = /^[2-5]\d\d$/.test(code) ? Number(code) : 503;
   return { status, headers: {}, body: utf8(`${JSON.stringify(health)}\n`) };
 }
