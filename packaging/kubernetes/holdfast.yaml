@@ -21,6 +21,8 @@ data:
       address       = "[::]:8200"
       tls_cert_file = "/vault/tls/tls.crt"
       tls_key_file  = "/vault/tls/tls.key"
+
+      tls_auto_reload = true
     }
 
     ui = true
@@ -110,9 +112,9 @@ spec:
           ports:
             - { name: https, containerPort: 8200 }
             - { name: https-internal, containerPort: 8201 }
-          # Ready means unsealed. A DR secondary serves no clients but counts as ready, so that rolling updates proceed.
+          # Ready means that the pod serves or can take over, also on a DR secondary.
           readinessProbe:
-            httpGet: { path: "/v1/sys/health?standbyok=true&perfstandbyok=true&drsecondarycode=200", port: https, scheme: HTTPS }
+            httpGet: { path: "/v1/sys/health?ready=true", port: https, scheme: HTTPS }
             periodSeconds: 2
             failureThreshold: 2
           # A sealed node counts as live: a restart would not unseal it.

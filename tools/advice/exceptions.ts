@@ -135,7 +135,7 @@ export const ELSEWHERE: readonly Elsewhere[] = [
   { pattern: /^(for host in |ls nodes$|do$|done$|ssh root@|scp )/, why: 'needs the hosts of a deployment' },
   {
     pattern:
-      /^(helm (repo add|install)|kubectl (create secret|apply -f|delete statefulset|annotate service)|watch kubectl label) /,
+      /^(helm (repo add|install|upgrade|uninstall)|kubectl (create|apply|get|patch|annotate|rollout|delete)) /,
     why: 'needs a Kubernetes cluster',
   },
   { pattern: /^etcdctl alarm (list|disarm)$/, why: 'needs an etcd cluster with a corrupt member' },

@@ -7,8 +7,14 @@ injector:
   enabled: false
 
 server:
-  # The chart's hook waits 5 s before SIGTERM, and the server drains requests for up to 10 s.
+  # A pod that is being deleted leaves its services at once, so the active one must hand over at once.
+  preStopSleepSeconds: 0
+  # The server first lets its requests and its calls to other systems finish.
   terminationGracePeriodSeconds: 60
+
+  # A changed image or configuration replaces one pod at a time, each when the last one is ready.
+  updateStrategyType: RollingUpdate
+  includeConfigAnnotation: true
 
   # The production size of docs/performance.md.
   resources:
@@ -16,7 +22,12 @@ server:
   dataStorage:
     size: 20Gi
 
+  # The manifest in helm/services/ has this binding, under a name that no other site has.
+  authDelegator:
+    enabled: false
+
   service:
+    publishNotReadyAddresses: false
     # The manifest in helm/services/ defines vault-active. The chart could make it a load balancer only together with the service vault.
     active:
       enabled: false
@@ -36,9 +47,22 @@ server:
     VAULT_CACERT: /vault/ca/ca.pem
     SSL_CERT_FILE: /vault/ca/ca.pem
 
-  # Ready means unsealed, also on a DR secondary. Unlike the chart's default, this starts no process.
+  # Ready means that the pod serves or can take over, also on a DR secondary. The other parameters are for an earlier image.
   readinessProbe:
-    path: /v1/sys/health?standbyok=true&perfstandbyok=true&drsecondarycode=200
+    path: /v1/sys/health?ready=true&standbyok=true&perfstandbyok=true&drsecondarycode=200
+    initialDelaySeconds: 1
+    periodSeconds: 1
+    timeoutSeconds: 2
+    failureThreshold: 2
+
+  # Only a server that gives no response for 30 s is restarted. A restart helps in none of the states that it can report.
+  livenessProbe:
+    enabled: true
+    path: /v1/sys/health?standbycode=200&performancestandbycode=200&drsecondarycode=200&sealedcode=200&uninitcode=200&haunhealthycode=200&removedcode=200
+    initialDelaySeconds: 30
+    periodSeconds: 5
+    timeoutSeconds: 5
+    failureThreshold: 6
 
   ha:
     enabled: true

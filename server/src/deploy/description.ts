@@ -50,6 +50,8 @@ export type Site = {
   readonly place: SourcePosition;
   /** Lowercase names or IP addresses. A site on Kubernetes has one: that of its service. */
   readonly hosts: readonly string[];
+  /** The load balancer or service through which the other site reaches the cluster port of the active node, if there is one. */
+  readonly address: string | undefined;
   readonly voters: number;
   readonly kubernetes: { readonly image: string; readonly namespace: string } | undefined;
   readonly ports: { readonly api: number; readonly cluster: number; readonly metrics: number };

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parse } from 'yaml';
+import { sysHealth } from '@holdfast/api/endpoints/sys-status';
+import { parse, parseAllDocuments } from 'yaml';
 import { Draft } from './draft.ts';
 import { draftHelmFiles } from './helm.ts';
 import { readDescription } from './read-description.ts';
@@ -10,8 +11,9 @@ import { describe, ON_KUBERNETES, workspace } from './testing/example.ts';
 const SITE = { second: ON_KUBERNETES };
 const VALUES = 'helm/b.yaml';
 const SERVICE = 'helm/services/b.yaml';
-const LOCK = 'deployment.lock.json';
 const INTERNAL = 'service.beta.kubernetes.io/aws-load-balancer-internal';
+
+const objectsIn = (text: string) => parseAllDocuments(text).map((document) => document.toJS());
 
 test('a pod has the production size of the manual', async (t) => {
   const { generate, read } = workspace(t);
@@ -23,39 +25,59 @@ test('a pod has the production size of the manual', async (t) => {
   assert.equal(dataStorage.size, `${disk}Gi`);
 });
 
-test('a new site has one load balancer, which is internal and selects the active pod', async (t) => {
-  const { generate, read, remove } = workspace(t);
-  assert.match(String((await generate(SITE)).notes), /load balancer from helm\/services\/b\.yaml/);
+test('a site has one load balancer, which is internal and selects the active pod while that is ready', async (t) => {
+  const { generate, read } = workspace(t);
+  await generate(SITE);
   const { service } = parse(read(VALUES)).server;
-  assert.deepEqual([service.type, service.active.enabled], [undefined, false]);
-  const { metadata, spec } = parse(read(SERVICE));
   assert.deepEqual(
-    [metadata.name, metadata.annotations[INTERNAL], spec.type, spec.selector['vault-active']],
-    ['vault-active', 'true', 'LoadBalancer', 'true'],
+    [service.type, service.active.enabled, service.publishNotReadyAddresses],
+    [undefined, false, false],
   );
-  remove(SERVICE);
+  const [{ metadata, spec }] = objectsIn(read(SERVICE));
   assert.deepEqual(
-    (await generate(SITE)).changes.map(({ path }) => path),
-    [SERVICE],
+    [
+      metadata.name,
+      metadata.annotations[INTERNAL],
+      spec.type,
+      spec.selector['vault-active'],
+      spec.publishNotReadyAddresses,
+    ],
+    ['vault-active', 'true', 'LoadBalancer', 'true', undefined],
   );
 });
 
-test('a site from an earlier version keeps its claim templates and its load balancer', async (t) => {
-  const { generate, read, write, remove, path } = workspace(t);
+test('two sites in one Kubernetes cluster have a cluster role binding each', async (t) => {
+  const { generate, read } = workspace(t);
+  const first = 'site "a" { kubernetes { address = "a.test", image = "holdfast:1", namespace = "a" } }';
+  await generate({ ...SITE, first });
+  assert.equal(parse(read(VALUES)).server.authDelegator.enabled, false);
+  const [a, b] = ['helm/services/a.yaml', SERVICE].map((path) => objectsIn(read(path))[1]);
+  assert.notEqual(a.metadata.name, b.metadata.name);
+  assert.deepEqual([a.subjects[0].namespace, b.subjects[0].namespace], ['a', 'vault']);
+});
+
+test('a pod has the address and the size of its site in variables, which the last release ignores', async (t) => {
+  const { generate, read } = workspace(t);
   await generate(SITE);
-  const lock = JSON.parse(read(LOCK));
-  delete lock.files[SERVICE];
-  write(LOCK, JSON.stringify(lock));
-  remove('helm');
-  assert.match(String((await generate(SITE)).notes), /keeps its volume sizes and load balancers/);
-  const { dataStorage, auditStorage, service } = parse(read(VALUES)).server;
-  assert.deepEqual([dataStorage, auditStorage.size, service.active], [undefined, undefined, undefined]);
-  assert.deepEqual(
-    [service.type, service.externalTrafficPolicy, service.annotations[INTERNAL]],
-    ['LoadBalancer', 'Local', 'true'],
-  );
-  assert.ok(!existsSync(path(SERVICE)));
-  assert.deepEqual((await generate(SITE)).changes, []);
+  const { extraEnvironmentVars, ha } = parse(read(VALUES)).server;
+  assert.partialDeepStrictEqual(extraEnvironmentVars, {
+    HOLDFAST_SITE_ADDR: 'https://b.test:8201',
+    HOLDFAST_K8S_REPLICAS: '3',
+  });
+  assert.doesNotMatch(ha.raft.config, /site_addr/);
+  assert.equal(ha.raft.config.match(/tls_auto_reload += true/g).length, 2);
+});
+
+test('the liveness probe accepts every state that a server can report', async (t) => {
+  const { generate, read } = workspace(t);
+  await generate(SITE);
+  const { searchParams } = new URL(parse(read(VALUES)).server.livenessProbe.path, 'https://pod');
+  // These have 200 by default, or the code of a DR secondary.
+  const implied = ['activecode', 'unfitcode', 'fencedcode'];
+  for (const name of Object.keys(sysHealth.fields).filter(
+    (one) => one.endsWith('code') && !implied.includes(one),
+  ))
+    assert.equal(searchParams.get(name), '200', name);
 });
 
 test("a pod's audit log is bounded by its volume, unless the description has a bound", (t) => {

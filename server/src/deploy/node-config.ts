@@ -1,6 +1,6 @@
 /**
- * Generates the hardened server configuration of a node from a deployment's description file. It uses only settings that the
- * last release knows, so that an upgrade can be rolled back.
+ * Generates the hardened server configuration of a node from a deployment's description file. Unless the description asks for a
+ * newer one, it uses only settings that the last release knows, so that an upgrade can be rolled back.
  */
 import { isIP } from 'node:net';
 import type { HclItem } from '@holdfast/core/base/hcl/ast';
@@ -59,6 +59,9 @@ export function nodeConfig(
   };
   const extra = (name: string) =>
     site.config.filter((item) => isNamed(item, name)).flatMap(({ value }) => itemsOf(value));
+  // Both listeners have one certificate, so the description's choice applies to both.
+  const chosen = extra('listener').filter((item) => isNamed(item, 'tls_auto_reload'));
+  const reloading = chosen.length > 0 ? [] : settings({ tls_auto_reload: true });
   const hardened = settings({
     ...(loadBalancers.length > 0 && {
       proxy_protocol_behavior: 'allow_authorized',
@@ -76,8 +79,12 @@ export function nodeConfig(
   const generated = [
     ...settings({
       cluster_name: site.name,
-      // On Kubernetes, the Helm chart sets `api_addr` and `cluster_addr` in the environment.
-      ...(!site.kubernetes && { api_addr: apiAddr(site, host), cluster_addr: clusterAddr(site, host) }),
+      // A pod has these addresses in its environment.
+      ...(!site.kubernetes && {
+        api_addr: apiAddr(site, host),
+        cluster_addr: clusterAddr(site, host),
+        ...(site.address !== undefined && { site_addr: clusterAddr(site, site.address) }),
+      }),
       public_addr: publicAddr,
       ...(!site.config.some((item) => isNamed(item, 'ui')) && { ui: true }),
       strict_parsing: true,
@@ -85,11 +92,16 @@ export function nodeConfig(
       ...(directories.plugins !== undefined && { plugin_directory: directories.plugins }),
     }),
     block(['storage', 'raft'], extended(raftItems(description, site, host, folder), extra('raft'))),
-    block(['listener', 'tcp'], extended([...listening(site.ports.api), ...hardened], extra('listener'))),
+    block(
+      ['listener', 'tcp'],
+      extended([...listening(site.ports.api), ...reloading, ...hardened], extra('listener')),
+    ),
     block(
       ['listener', 'tcp'],
       [
         ...listening(site.ports.metrics),
+        ...reloading,
+        ...chosen,
         block(['telemetry'], settings({ unauthenticated_metrics_access: true, metrics_only: true })),
       ],
     ),

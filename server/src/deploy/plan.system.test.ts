@@ -269,6 +269,27 @@ test('the Helm values give a site a Raft cluster that finds its pods and has its
   );
 });
 
+test('only the hosts of a site with an address advertise it', async (t) => {
+  const { generate, read } = workspace(t);
+  await generate({
+    first: 'site "a" { hosts = "a1.test,a2.test,a3.test", address = "a.test", ports { cluster = 9201 } }',
+  });
+  assert.match(read(CONFIG), /^site_addr += "https:\/\/a\.test:9201"$/m);
+  assert.doesNotMatch(read('nodes/10.1.0.1/holdfast.hcl'), /site_addr/);
+});
+
+test('a host loads a renewed certificate by itself, unless the description turns that off', async (t) => {
+  const { generate, read } = workspace(t);
+  const reloading = () =>
+    read(CONFIG)
+      .match(/(?<=tls_auto_reload += )\w+/g)
+      ?.join();
+  await generate();
+  assert.equal(reloading(), 'true,true');
+  await generate({ more: 'config { listener { tls_auto_reload = false } }' });
+  assert.equal(reloading(), 'false,false');
+});
+
 test('a shared region and a secret beside the description are pointed out', async (t) => {
   const { plan, write } = workspace(t);
   const seal = (region: string) => `seal "awskms" { region = "${region}", kms_key_id = "alias/a" }`;
@@ -288,9 +309,8 @@ test('the examples of the manual are accepted', async (t) => {
   write('witness-ca.pem', (await certify('CN=witness')).pem);
   const [settings = '', seal = '', more = ''] = examplesIn('deploy-reference.md');
   const [second = ''] = examplesIn('kubernetes.md');
-  for (const given of [examplesIn('deploy.md').join(''), { more: settings }, { seal, more }])
+  for (const given of [examplesIn('deploy.md').join(''), { more: settings }, { seal, more }, { second }])
     assert.deepEqual((await plan(given)).notes, []);
-  assert.match((await plan({ second })).notes.join('\n'), /^Site "dublin" gets its load balancer .*$/);
 });
 
 test('files that git has checked out with CRLF are repaired, and it is told to leave them', async (t) => {

@@ -29,6 +29,11 @@ const REFUSED: readonly (readonly [Lines, line: number, cause: string])[] = [
   ),
   [{ first: 'site "../a" { hosts = "x,y,z" }' }, 3, 'the name of a site'],
   [{ first: 'site "b" { hosts = "x,y,z" }' }, 4, 'both sites are named'],
+  ...['a1', '10.1.0.1', 'vault.test'].map(
+    (name) =>
+      [{ first: `site "a" { hosts = "a1,a2,a3", address = "${name}" }` }, 3, 'of that site alone'] as const,
+  ),
+  [{ second: ON_KUBERNETES.replace('{', '{ address = "c.test",') }, 4, 'from the "kubernetes" block'],
   [{ second: '' }, 3, 'exactly two'],
   [{ seal: '' }, 3, 'needs a "seal" block'],
   [{ seal: 'seal "awskms" {}' }, 5, '"kms_key_id" is required'],

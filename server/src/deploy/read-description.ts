@@ -130,10 +130,12 @@ function readSite(reader: BlockReader, name: string, place: SourcePosition, inhe
   const shared = readShared(reader, inherited);
   const pods = reader.block('kubernetes');
   const listed = reader.list('hosts');
+  const address = readName(reader, 'address', names.HOST);
   const nodes = pods
     ? readKubernetes(pods, place)
     : {
         hosts: (listed && readNames(reader, 'hosts', names.HOST, 0)) ?? [],
+        address,
         voters: listed?.value.length ?? 0,
         kubernetes: undefined,
       };
@@ -144,6 +146,7 @@ function readSite(reader: BlockReader, name: string, place: SourcePosition, inhe
     const why = 'fewer survive no failure, and an even number survives no more failures than one node less';
     problem(`needs 3, 5 or 7 nodes, not ${nodes.voters}: ${why}`, listed?.place);
   }
+  if (pods && address !== undefined) problem('takes its "address" from the "kubernetes" block');
   if (shared.seals.length === 0) problem('needs a "seal" block; seal "shamir" {} means unsealing by hand');
   if (new Set(Object.values(shared.ports)).size < 3) problem('needs three different ports');
   if (pods && (shared.ports.api !== API_PORT || shared.ports.cluster !== CLUSTER_PORT))
@@ -156,11 +159,13 @@ function readSite(reader: BlockReader, name: string, place: SourcePosition, inhe
 function readKubernetes(
   reader: BlockReader,
   place: SourcePosition,
-): Pick<Site, 'hosts' | 'voters' | 'kubernetes'> {
+): Pick<Site, 'hosts' | 'address' | 'voters' | 'kubernetes'> {
   requireSetting(reader, place, 'address', 'the DNS name of the service of this site');
   requireSetting(reader, place, 'image', names.IMAGE.wanted);
+  const address = readName(reader, 'address', names.HOST) ?? '';
   const nodes = {
-    hosts: [readName(reader, 'address', names.HOST) ?? ''],
+    hosts: [address],
+    address,
     voters: reader.int('replicas', 0)?.value ?? 3,
     kubernetes: {
       image: readName(reader, 'image', names.IMAGE) ?? '',

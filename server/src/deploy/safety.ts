@@ -71,7 +71,17 @@ export function checkSafety(
       `"public_addr" names the node ${name}, so clients could not follow a failover: name the load balancers`,
     );
   for (const site of sites) {
-    const own = [...site.hosts, site.listenAddress ?? ''].find(isLoopback);
+    const otherAddress = (site === first ? second : first).address;
+    if (
+      !site.kubernetes &&
+      site.address !== undefined &&
+      [...hosts, name, otherAddress].includes(site.address)
+    )
+      findings.problem(
+        site.place,
+        `"address" must lead to the active node of site "${site.name}" and to no other, which ${site.address} does not: name a load balancer of that site alone`,
+      );
+    const own = [...site.hosts, site.address ?? '', site.listenAddress ?? ''].find(isLoopback);
     if (own !== undefined && !isLocal)
       findings.problem(site.place, `other nodes cannot reach the loopback address ${own}`);
     if (site.kubernetes && passwordFileOf(description))

@@ -12,6 +12,9 @@ import type { Run } from './run.ts';
 /** How long servers that were just started may take to open their listeners. */
 const START_MS_MAX = 10_000;
 
+const NO_POD =
+  'Its service leads only to a pod that is active, or to the first of pods that are all empty. See docs/kubernetes.md#the-address-refuses-connections.';
+
 /** The built-in entries of a new cluster, by path. Paths with a final slash are listed. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'sys/mounts': ['sys/', 'identity/', 'cubbyhole/'],
@@ -107,15 +110,16 @@ async function problemsAt(run: Run, site: Site, address: string): Promise<readon
         await healthAt(send, address);
         return send<{ type: string; storage_type: string }>({ address, path: 'sys/seal-status' });
       },
-      Math.min(timeoutMs, START_MS_MAX),
+      // Pods may still be waiting for their volumes and their image.
+      site.kubernetes ? timeoutMs : Math.min(timeoutMs, START_MS_MAX),
     );
     if (status.storage_type !== 'raft')
       return [`${address} has the storage "${status.storage_type}", not "raft"`];
     const isOtherSeal = site.seals.length > 1 ? status.type === 'shamir' : status.type !== site.sealType;
     return isOtherSeal ? [`${address} has the seal "${status.type}", not "${site.sealType}"`] : [];
   } catch (error) {
-    if (error instanceof RequestError || error instanceof Failure) return [error.message];
-    throw error;
+    if (!(error instanceof RequestError || error instanceof Failure)) throw error;
+    return [error.message, ...(site.kubernetes ? [NO_POD] : [])];
   }
 }
 

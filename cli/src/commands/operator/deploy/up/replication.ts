@@ -5,7 +5,6 @@
 
 import type { AutoFailoverStatus } from '@holdfast/api/auto-failover';
 import type { AnyStatus } from '@holdfast/api/dr-status';
-import { clusterAddr } from '@holdfast/server/deploy/description';
 import { DR_STATUS } from '../../../../client/dr-status.ts';
 import { Failure } from '../../../../failure.ts';
 import { checkOnCallToken, onCallToken } from './access.ts';
@@ -20,12 +19,7 @@ const CONNECTION_FAILED = 'code = Unavailable';
 
 export async function enablePrimary(primary: Cluster): Promise<void> {
   if ((await primary.activeNode()).replication_dr_mode === 'primary') return;
-  const { site } = primary;
-  // The other site cannot reach the address of a pod.
-  await primary.send(
-    `${DR}/primary/enable`,
-    site.kubernetes ? { primary_cluster_addr: clusterAddr(site, site.hosts[0] ?? '') } : {},
-  );
+  await primary.send(`${DR}/primary/enable`, {});
 }
 
 /**
