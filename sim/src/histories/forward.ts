@@ -62,6 +62,8 @@ export async function judgeUnattended(
   for (const { type, entries } of cut === 'restore' ? state.mounts.values() : [])
     for (const id of type === 'totp' ? [...entries.values()].flatMap(({ ids }) => ids) : [])
       if (!viewOf(timeline.lostEnd).places.some((place) => place.id === id)) ended.add(id);
+  const replaced = cut === 'restore' ? replacedIssuersOf(timeline) : [];
+  for (const id of replaced) ended.add(id);
   for (const session of found.sessions) {
     const principal = holderOf(session, state);
     const isSpared = cut === 'restore' && !ended.has(principal) && !hasLeftGroup(timeline, principal);
@@ -72,7 +74,7 @@ export async function judgeUnattended(
       const access = `principal #${session.principal} ${isUsed ? 'uses' : 'cannot use'} ${textOf(item)}`;
       if (isUsed && !may(before)) return { check: 'granted', text: `${access} without a person's decision` };
       if (isUsed && !may(after)) return { check: 'revoked', text: `${access} again` };
-      if (!isUsed && may(after) && isSpared)
+      if (!isUsed && may(after) && isSpared && !replaced.includes(item.id))
         return { check: 'kept', text: `${access}, unlike in the snapshot` };
     }
   }
@@ -104,6 +106,18 @@ export function judgeKeys({ lostEnd, fork, since }: Timeline, { items }: Survey)
     }
   }
   return undefined;
+}
+
+/** The snapshot's issuers that were deleted later, in a mount that also got a new one. They may stay without a name or a use. */
+function replacedIssuersOf({ fork, lost, hasRevived }: Timeline): readonly number[] {
+  return [...fork.state.mounts.values()].flatMap(({ id, type, entries }) => {
+    if (type !== 'pki' || hasRevived) return [];
+    const idsIn = (all: typeof entries) => [...all.values()].flatMap(({ ids }) => ids);
+    const own = idsIn(entries);
+    const later = lost.map(({ state }) => idsIn(mountOf(state, id)?.entries ?? entries));
+    const hasNew = later.flat().some((one) => !own.includes(one));
+    return hasNew ? own.filter((one) => later.some((ids) => !ids.includes(one))) : [];
+  });
 }
 
 /** Each token, password and secret ID that a change has ended, in either history. */

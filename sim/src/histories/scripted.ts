@@ -17,6 +17,8 @@ const allow = (name: string, ...prefixes: string[]): Step => ({
 const USER = { mount: 'auth/people/', name: 'a' } as const;
 const TOKEN: Step = { kind: 'create-token', id: 5, namespace: '', policies: ['app'] };
 const LOGIN = { kind: 'write-login', id: 5, ...USER, policies: ['app'] } as const;
+const issuer = (id: number, name: string): Step => ({ kind: 'write', id, mount: 'ca/', name });
+const DELETE_ISSUER: Step = { kind: 'delete', mount: 'ca/', name: 'a' };
 
 const MOUNTS: readonly Step[] = [
   { kind: 'enable', id: 1, mount: 'one/', type: 'kv' },
@@ -80,6 +82,20 @@ const SCRIPTS: readonly (readonly Step[])[] = [
     { kind: 'move', mount: 'codes/', to: 'spare/' },
     { kind: 'put-back-prefix', prefix: 'one/' },
   ],
+  // An issuer is replaced after the restore point, under its own name or another, or by one that is deleted too.
+  ...[[issuer(8, 'a')], [issuer(8, 'b')], [issuer(8, 'a'), DELETE_ISSUER]].flatMap((replacement) =>
+    [false, true].map((revivesCredentials): readonly Step[] => [
+      allow('app', 'ca/'),
+      TOKEN,
+      { kind: 'enable', id: 6, mount: 'ca/', type: 'pki' },
+      issuer(7, 'a'),
+      { kind: 'diverge', by: 'restore' },
+      DELETE_ISSUER,
+      ...replacement,
+      { kind: 'restore', revivesCredentials },
+      { kind: 'put-back-prefix', prefix: 'one/' },
+    ]),
+  ),
 ];
 
 /** By seed. */

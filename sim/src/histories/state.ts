@@ -73,9 +73,9 @@ export function hasKeys(type: MountType): boolean {
 
 /**
  * The state after a restore from `now` to `then`, in which the keys and locks of `now` remain. A user has both its passwords: the
- * oracle knows which credentials have ended.
+ * oracle knows which credentials have ended. An issuer's name stays with its replacement, unless the restore `revives`.
  */
-export function restored(then: State, now: State): State {
+export function restored(then: State, now: State, revives: boolean): State {
   const [mounts, namespaces] = [new Map(then.mounts), new Map(then.namespaces)];
   for (const [pathNow, mount] of now.mounts) {
     const [path = pathNow, old] = [...then.mounts].find(([, { id }]) => id === mount.id) ?? [];
@@ -89,7 +89,7 @@ export function restored(then: State, now: State): State {
     for (const one of chain) if (!namespaces.has(one.path)) namespaces.set(one.path, one);
     const entries = new Map(here.entries);
     for (const [name, entry] of mount.entries) {
-      const kept = keptEntry(mount.type, entries.get(name), entry);
+      const kept = keptEntry(mount.type, entries.get(name), entry, revives);
       if (kept) entries.set(name, kept);
     }
     mounts.set(path, { ...here, entries });
@@ -201,10 +201,15 @@ function entriesAfter(
 }
 
 /** A transit key also takes the versions of a later key of its name. A user who was created again stays as it is. */
-function keptEntry(type: MountType, then: Entry | undefined, now: Entry): Entry | undefined {
+function keptEntry(
+  type: MountType,
+  then: Entry | undefined,
+  now: Entry,
+  revives: boolean,
+): Entry | undefined {
   const both = { ...then, ids: [...new Set([...(then?.ids ?? []), ...now.ids])] };
   if (type === 'userpass') return then && (then.holder?.principal === now.holder?.principal ? both : now);
-  return type === 'transit' ? both : type === 'totp' ? now : (then ?? now);
+  return type === 'transit' ? both : type === 'pki' && revives ? (then ?? now) : now;
 }
 
 function without<K, V>(map: ReadonlyMap<K, V>, isGone: (key: K) => boolean): Map<K, V> {

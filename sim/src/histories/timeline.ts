@@ -61,7 +61,7 @@ export class Timeline {
     if (event.kind !== 'restore') return;
     this.hasRevived = event.revivesCredentials === true;
     // A restore must keep the keys that it finds, and may keep those that were deleted before it.
-    const states = this.lost.map(({ state }) => restored(this.fork.state, state));
+    const states = this.lost.map(({ state }) => restored(this.fork.state, state, this.hasRevived));
     for (const [at, state] of states.entries()) this.since.push({ state, others: states.slice(0, at) });
   }
 }
