@@ -82,6 +82,29 @@ const SCRIPTS: readonly (readonly Step[])[] = [
     { kind: 'move', mount: 'codes/', to: 'spare/' },
     { kind: 'put-back-prefix', prefix: 'one/' },
   ],
+  // A restore keeps an issuer whose mount was disabled before it, so its name is taken.
+  [
+    { kind: 'enable', id: 6, mount: 'ca/', type: 'pki' },
+    { kind: 'diverge', by: 'restore' },
+    issuer(7, 'a'),
+    { kind: 'disable', mount: 'ca/' },
+    { kind: 'restore' },
+    issuer(8, 'a'),
+    { kind: 'put-back-prefix', prefix: 'one/' },
+  ],
+  // Another tenant creates a key in a mount that it was given, and the mount is disabled there.
+  ...(['pki', 'totp', 'transit'] as const).map((type): readonly Step[] => [
+    allow('app', 'keys/'),
+    TOKEN,
+    { kind: 'enable', id: 6, mount: 'keys/', type },
+    { kind: 'create-namespace', id: 7, namespace: 'bank/' },
+    { kind: 'diverge', by: 'restore' },
+    { kind: 'move', mount: 'keys/', to: 'bank/keys/' },
+    { kind: 'write', id: 8, mount: 'bank/keys/', name: 'a' },
+    { kind: 'disable', mount: 'bank/keys/' },
+    { kind: 'restore' },
+    { kind: 'put-back-prefix', prefix: 'one/' },
+  ]),
   // An issuer is replaced after the restore point, under its own name or another, or by one that is deleted too.
   ...[[issuer(8, 'a')], [issuer(8, 'b')], [issuer(8, 'a'), DELETE_ISSUER]].flatMap((replacement) =>
     [false, true].map((revivesCredentials): readonly Step[] => [

@@ -42,10 +42,10 @@ export class Timeline {
     return [...this.common, ...this.lost, ...this.since];
   }
 
-  /** Applies a change. Returns false if it is impossible in the current state. */
+  /** Applies a change. Returns false if it is impossible in the current state, or gives an issuer the name of one that may be kept. */
   change(change: Change): boolean {
     const state = applied(this.state, change);
-    if (state === undefined) return false;
+    if (state === undefined || this.moment.others?.some((other) => hasIssuer(other, change))) return false;
     const others = (this.moment.others ?? []).map((other) => applied(other, change) ?? other);
     this.#current.push({ change, state, others });
     return true;
@@ -64,4 +64,10 @@ export class Timeline {
     const states = this.lost.map(({ state }) => restored(this.fork.state, state, this.hasRevived));
     for (const [at, state] of states.entries()) this.since.push({ state, others: states.slice(0, at) });
   }
+}
+
+function hasIssuer({ mounts }: State, change: Change): boolean {
+  if (change.kind !== 'write') return false;
+  const mount = mounts.get(change.mount);
+  return mount?.type === 'pki' && mount.entries.has(change.name);
 }

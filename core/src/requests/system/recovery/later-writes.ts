@@ -264,6 +264,12 @@ export class LaterWrites {
     return this.#isKnown && this.#forked === undefined;
   }
 
+  /** Whether the mount has moved to another namespace for good. `now` is what has become of it, unless it was disabled. */
+  hasLeft(mount: MountEntry, now: MountEntry | undefined): boolean {
+    const moved = [...(this.#trackedOf(mount)?.moved ?? [])];
+    return now ? moved.includes(now.uuid) : moved.length > 0;
+  }
+
   /** Whether the mount, or a mount that was recovered from it, has been at another location, as far as `of` has read. */
   hasMoved(mount: MountEntry): boolean {
     const uuids = this.#trackedOf(mount)?.homes.keys() ?? [];

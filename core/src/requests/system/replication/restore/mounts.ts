@@ -106,9 +106,10 @@ export async function keepInMounts(restoring: Restoring, restored: readonly Moun
 
 async function keepKeys(restoring: Restoring, pair: Pair, writes: Writes): Promise<void> {
   const { past, now, differing } = pair;
-  if (now === undefined || namespacePath(now.namespace) === namespacePath(past.namespace))
+  const isAtHome = now === undefined || namespacePath(now.namespace) === namespacePath(past.namespace);
+  if (isAtHome && !restoring.history?.hasLeft(past, now))
     await applyRules(restoring, pair, writes, ({ holdsKeys }) => holdsKeys);
-  else if (holdsKeys(restoring.core, now, differing))
+  else if (now !== undefined && holdsKeys(restoring.core, now, differing))
     restoring.warn(
       `The later keys of ${mountRequestPath(now)} may be another tenant's, so ${mountRequestPath(past)} lacks them. ${STRANDED}`,
     );
