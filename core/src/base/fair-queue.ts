@@ -75,6 +75,11 @@ export class FairQueue {
     this.#free = runningMax;
   }
 
+  /** Whether the next task would have to wait. */
+  get isFull(): boolean {
+    return this.#free === 0;
+  }
+
   /** Runs `task` when a slot is free. The task may call `stepAside` to release its slot early. */
   async run<T>(owner: Owner, task: (stepAside: () => void) => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free -= 1;

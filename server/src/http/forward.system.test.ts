@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { EMPTY, text, utf8 } from '@holdfast/core/base/bytes';
 import { certify } from '@holdfast/core/base/x509/testing/authority';
 import type { Feed, Request } from '@holdfast/core/model/logical/request';
 import type { HttpResult } from '@holdfast/core/requests/kernel/answer';
 import { skippedTime } from '../testing/system-env.ts';
+import { CONNECTING_MAX } from './forward.ts';
 import { RETIRED_CERTIFICATE_MS_MAX } from './forwarded.ts';
 import { testCertificates } from './testing/certificates.ts';
 import { exchange, OK, RawClient } from './testing/edge.ts';
@@ -63,6 +67,32 @@ test('a request arrives at the active node as if its client had come there', asy
   assert.equal(head.status, 200);
   assert.equal(head.headers.get('content-length'), String(OK.body.length));
   assert.equal(await head.text(), '');
+});
+
+test('a burst of requests opens few connections at a time to a busy active node, and all are served', async (t) => {
+  const burst = 3 * CONNECTING_MAX;
+  await using pair = await openPair(material);
+  const { port } = new URL(pair.active.clusterAddress);
+  const held: Socket[] = [];
+  const pass = (socket: Socket) => {
+    const onward = connect(Number(port), '127.0.0.1');
+    for (const end of [socket, onward]) end.on('error', () => undefined);
+    socket.pipe(onward).pipe(socket);
+  };
+  let accept = (socket: Socket) => void held.push(socket);
+  const busy = createServer((socket) => accept(socket)).listen(0, '127.0.0.1');
+  t.after(() => busy.close());
+  await once(busy, 'listening');
+  const clusterAddress = `https://127.0.0.1:${(busy.address() as AddressInfo).port}`;
+  Object.assign(pair.active, { clusterAddress });
+  const asked = t.mock.method(pair.standby.edge.handler, 'elsewhere');
+  const answers = Array.from({ length: burst }, () => exchange(pair.standby.edge.port, 'GET', '/v1/a'));
+  while (asked.mock.callCount() < burst || held.length < CONNECTING_MAX) await setImmediate();
+  await exchange(pair.standby.edge.port, 'GET', '/v1/sys/health');
+  assert.equal(held.length, CONNECTING_MAX);
+  accept = pass;
+  held.forEach(pass);
+  for (const answer of await Promise.all(answers)) assert.equal(answer?.status, 200);
 });
 
 test('requests in a row share one connection to the active node', async (t) => {

@@ -86,11 +86,18 @@ type Route = {
 const CONNECTIONS_MAX = 512;
 /** Subscriptions that are being opened. After a takeover all come at once, and other requests must not queue behind them. */
 const SUBSCRIBING_MAX = 16;
+/**
+ * Connections that are being opened. Hundreds of TLS handshakes at once would all time out on a busy node, and begin again. A
+ * request that has waited often finds an idle connection instead.
+ */
+export const CONNECTING_MAX = 16;
 /** The idle timeout of a connection, ms. */
 const IDLE_MS = 60_000;
 /** The idle time before the first TCP keepalive probe, as in Node's agent. */
 const PROBE_MS = 1_000;
 const CONNECT_MS_MAX = 2_000;
+/** A node that has accepted the connection is reachable, and may only be busy. So its handshake gets this many times as long. */
+const HANDSHAKE_FACTOR = 2.5;
 /** The interval between checks that the node that owes a response is still the active one, ms. */
 const CHECK_INTERVAL_MS = 1_000;
 
@@ -101,6 +108,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
   const reachability = new Reachability(log, () => performance.now() / multiplier);
   const queue = new FairQueue(CONNECTIONS_MAX);
   const subscribing = new FairQueue(SUBSCRIBING_MAX);
+  const connecting = new FairQueue(CONNECTING_MAX);
 
   const routeTo = (destination: ForwardDestination): Route => {
     if (
@@ -117,16 +125,26 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
     return known;
   };
 
+  /** Requests that were queued for a node that is gone must not each wait for a connection to it. */
+  const isGone = async ({ destination }: Route, outgoing: Outgoing): Promise<boolean> =>
+    reachability.isCutOff(destination.to.clusterAddress) || !(await outgoing.isCurrent());
+
   const send = (route: Route, outgoing: Outgoing, channels?: Channels): ReturnType<Forwarder['send']> =>
     queue.run(tenantOf(outgoing), (releaseSlot) => {
-      if (outgoing.response.destroyed) return Promise.reject(new Refusal(503, 'the request was cancelled'));
-      if (channels?.isClosed()) return Promise.resolve(undefined);
-      return exchange(
-        route,
-        channels,
-        outgoing,
-        reachability.attempt(route.destination.to.clusterAddress),
-        releaseSlot,
+      const start = (onConnected?: () => void) => {
+        if (outgoing.response.destroyed) return Promise.reject(new Refusal(503, 'the request was cancelled'));
+        if (channels?.isClosed()) return Promise.resolve(undefined);
+        const attempted = reachability.attempt(route.destination.to.clusterAddress);
+        const connected = (reason: string | undefined) => {
+          attempted(reason);
+          onConnected?.();
+        };
+        return exchange(route, channels, outgoing, connected, releaseSlot);
+      };
+      if (channels !== undefined || Object.keys(route.agent.freeSockets).length > 0) return start();
+      const waits = connecting.isFull;
+      return connecting.run(tenantOf(outgoing), async (onConnected) =>
+        waits && (await isGone(route, outgoing)) ? undefined : start(onConnected),
       );
     });
 
@@ -139,9 +157,7 @@ export function createForwarder(log: Log, multiplier = 1): Forwarder {
         // Give up the place in the queue after a while, so that a request that the active node is slow to answer does not delay
         // the others.
         setTimeout(releaseSlot, CHECK_INTERVAL_MS).unref();
-        // Requests that were queued for a node that is gone must not each wait for a connection to it.
-        const isGone = reachability.isCutOff(destination.to.clusterAddress) || !(await outgoing.isCurrent());
-        if (isGone) return undefined;
+        if (await isGone(route, outgoing)) return undefined;
         route.channels ??= openChannels(route, reachability.attempt(destination.to.clusterAddress));
         const channels = await route.channels;
         return channels === 'failed' ? undefined : send(route, outgoing, channels);
@@ -201,7 +217,7 @@ function openChannels(
       agent,
       headers: { connection: 'upgrade', upgrade: CHANNELS_PROTOCOL },
     });
-    const late = setTimeout(() => sent.destroy(), 2 * connectMsMax);
+    const late = setTimeout(() => sent.destroy(), (2 + HANDSHAKE_FACTOR) * connectMsMax);
     const forget = (): void => {
       route.channels = undefined;
     };
@@ -312,7 +328,12 @@ function whenConnected(sent: ClientRequest, msMax: number, connected: () => void
       connected();
       return;
     }
-    const late = setTimeout(() => socket.destroy(new Error('timed out')), msMax);
+    const giveUp = () => socket.destroy(new Error('timed out'));
+    let late = setTimeout(giveUp, msMax);
+    socket.once('connect', () => {
+      clearTimeout(late);
+      late = setTimeout(giveUp, HANDSHAKE_FACTOR * msMax);
+    });
     socket.once('close', () => clearTimeout(late));
     socket.once('secureConnect', () => {
       clearTimeout(late);
