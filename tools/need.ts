@@ -12,7 +12,7 @@ import {
   rmSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { buildEtcd, pinned } from '../packaging/bundled-etcd.ts';
 import { ROOT } from './layers.ts';
 
@@ -319,9 +319,50 @@ export function needVault(version = '2.0.1'): string {
   return condaProgram('vault', 'vault', version);
 }
 
-/** Path of the API server of Kubernetes. */
-export function needKubeApiserver(): string {
-  return condaProgram('kube-apiserver', 'kubernetes-server', '1.34');
+const KUBERNETES_VERSION = '1.34';
+const CHART_VERSION = '0.35.0';
+
+/** Folder of the servers of Kubernetes, such as kube-apiserver and kubelet. */
+export function needKubernetes(): string {
+  return join(condaProgram('kube-apiserver', 'kubernetes-server', KUBERNETES_VERSION), '..');
+}
+
+export function needKubectl(): string {
+  return condaProgram('kubectl', 'kubernetes-client', KUBERNETES_VERSION);
+}
+
+export function needHelm(): string {
+  return condaProgram('helm', 'kubernetes-helm', '4.2.0');
+}
+
+export function needCoreDns(): string {
+  return condaProgram('coredns', 'coredns', '1.8.4');
+}
+
+/** The folder or the archive of HashiCorp's Helm chart. No package registry has it, so the user provides it. */
+export function needVaultChart(): string {
+  const chart = process.env['HOLDFAST_TEST_CHART'];
+  if (chart === undefined || !existsSync(chart)) {
+    throw new Needs(
+      `needs HashiCorp's Helm chart: helm pull hashicorp/vault --version ${CHART_VERSION}, and set HOLDFAST_TEST_CHART to its path`,
+    );
+  }
+  return resolve(chart);
+}
+
+/** Path of an archive with a minimal Debian, of this machine's release. */
+export function needBareDebian(): string {
+  const [, name = ''] = /^VERSION_CODENAME="?(\w+)/m.exec(readFileSync('/etc/os-release', 'utf8')) ?? [];
+  const folder = join(tmpdir(), `holdfast-debian-${name}`);
+  if (!existsSync(folder)) {
+    needRoot('a minimal Debian is installed');
+    needPrograms('mmdebstrap');
+    const beside = mkdtempSync(`${folder}-`);
+    const sources = globSync('/etc/apt/sources.list{,.d/*.list,.d/*.sources}');
+    runInstaller('mmdebstrap', ['--quiet', '--variant=minbase', name, `${beside}/debian.tar`, ...sources]);
+    publish(beside, folder);
+  }
+  return join(folder, 'debian.tar');
 }
 
 /** Folder with `bin` and `sbin` of MIT Kerberos. */

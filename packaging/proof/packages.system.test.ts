@@ -26,12 +26,10 @@ import { runLongForm } from '../../tests/hosts/long-form.ts';
 import { until } from '../../tools/cluster/node.ts';
 import { freePort } from '../../tools/cluster/ports.ts';
 import { ROOT } from '../../tools/layers.ts';
-import { needPrograms } from '../../tools/need.ts';
+import { needBareDebian, needPrograms } from '../../tools/need.ts';
 import { AS_IN_REPOSITORY, FLAT } from '../manual.ts';
 import { origin } from '../origin.ts';
 import { bareEnvironment, ended, failOver, formCluster, type User } from '../testing/failover.ts';
-import { helmStage, runDev, runRaft, runStandalone } from '../testing/helm.ts';
-import { describedChart } from '../testing/helm-chart.ts';
 import { buildImage, type Image } from '../testing/image.ts';
 import { checkManual } from '../testing/installed-manual.ts';
 import { NOBODY, npm, runProgram } from '../testing/programs.ts';
@@ -40,29 +38,20 @@ import { releaseIn } from '../testing/release.ts';
 const { version } = origin();
 const commit = runProgram('git', ['rev-parse', 'HEAD'], { cwd: ROOT }).trim();
 
-/** The folder for everything that the tests write: a subfolder for each test, and a minimal Debian. */
+/** The folder for everything that the tests write, with a subfolder for each. */
 const WORK = mkdtempSync(join(tmpdir(), 'holdfast-packages-'));
 const RELEASE = join(WORK, 'clone', 'release');
-const BARE = join(WORK, 'debian.tar');
 
 /** The exit code of lintian, which runs behind the other tests at the lowest priority. */
 let linted: Promise<number | null>;
 
 before(() => {
   chmodSync(WORK, 0o755);
-  needPrograms('mmdebstrap', 'lintian');
+  needPrograms('lintian');
   releaseIn(dirname(RELEASE));
   const lintian = ['lintian', '--allow-root', '--fail-on=error,warning', ...globSync(`${RELEASE}/*.deb`)];
   const linter = spawn('nice', ['-n', '19', ...lintian], { stdio: ['ignore', 2, 2] });
   linted = new Promise((resolve) => linter.once('exit', resolve));
-  const sources = globSync('/etc/apt/sources.list{,.d/*.list,.d/*.sources}');
-  const { VERSION_CODENAME: name = '' } = Object.fromEntries(
-    [...readFileSync('/etc/os-release', 'utf8').matchAll(/^(\w+)="?([^"\n]*)/gm)].map(([, key, value]) => [
-      key,
-      value,
-    ]),
-  );
-  runProgram('mmdebstrap', ['--quiet', '--variant=minbase', name, BARE, ...sources]);
 });
 
 after(() => rmSync(WORK, { recursive: true, force: true }));
@@ -77,7 +66,7 @@ function folderOf(name: string, { uid, gid }: User = NOBODY): string {
 let built: Image | undefined;
 
 function builtImage(): Image {
-  built ??= buildImage(RELEASE, BARE, folderOf('images'));
+  built ??= buildImage(RELEASE, folderOf('images'));
   return built;
 }
 
@@ -132,7 +121,7 @@ function bareSystem(name: string): {
 } {
   const root = join(WORK, name);
   mkdirSync(root);
-  runProgram('tar', ['--extract', `--file=${BARE}`, `--directory=${root}`]);
+  runProgram('tar', ['--extract', `--file=${needBareDebian()}`, `--directory=${root}`]);
   const env = { ...bareEnvironment('/root'), DEBIAN_FRONTEND: 'noninteractive' };
   return { root, inside: (...words) => runProgram('chroot', [root, ...words], { env }) };
 }
@@ -204,7 +193,7 @@ test('dpkg installs, upgrades, removes and purges the package, and the data stay
   assert.ok(readdirSync(`${root}/var/lib/holdfast`).length > 0);
 });
 
-test('the container image is built from its recipe and used like that of Vault', async (t) => {
+test('the container image is built from its recipe and used like that of Vault', async () => {
   const image = builtImage();
   const { root, user } = image;
   checkManual(`${root}/opt/holdfast-${version}`, AS_IN_REPOSITORY);
@@ -213,10 +202,6 @@ test('the container image is built from its recipe and used like that of Vault',
   const installed = { command: [...as, ...image.entrypoint, 'vault'], root, folder: '/vault/file', user };
   await failOver(installed);
   await formCluster(installed);
-  await t.test('the Helm chart runs it in dev, standalone and Raft mode', async (helm) => {
-    const stage = await helmStage(helm, image, describedChart, folderOf('pods'));
-    for (const run of [runDev, runStandalone, runRaft]) await run(stage);
-  });
 
   const [port, otherPort] = [await freePort(), await freePort()];
   const settings = {

@@ -2,10 +2,9 @@
  * Builds the container image from its recipe with buildah, which needs neither a daemon nor a registry. The base image is
  * the bare system of the tests, under the name that the recipe asks for.
  */
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { needPrograms } from '../../tools/need.ts';
+import { must, needBareDebian, needPrograms } from '../../tools/need.ts';
 
 export type Image = {
   /** A folder with what a container of it sees. */
@@ -18,28 +17,36 @@ export type Image = {
   readonly healthCheck: string;
 };
 
-/** `release` is the folder of the recipe, `base` an archive of a bare system, `store` a new folder for images. */
-export function buildImage(release: string, base: string, store: string): Image {
+/** Runs buildah on the images in the folder `store`, and returns its output. */
+export function buildahIn(store: string): (...args: readonly string[]) => string {
   needPrograms('buildah');
   const places = ['--storage-driver=vfs', `--root=${store}/root`, `--runroot=${store}/run`];
-  const buildah = (...args: readonly string[]): string =>
-    execFileSync('buildah', [...places, ...args], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
+  return (...args) => must('buildah', [...places, ...args]).trim();
+}
 
+/** `release` is the folder of the recipe, `store` a new folder for images. */
+export function buildImageAs(name: string, release: string, store: string): void {
+  const buildah = buildahIn(store);
   const recipe = readFileSync(join(release, 'Containerfile'), 'utf8');
   const [, baseName = ''] = /^FROM (\S+)$/m.exec(recipe) ?? [];
-  const empty = buildah('from', 'scratch').trim();
-  buildah('add', '--quiet', empty, base, '/');
+  const empty = buildah('from', 'scratch');
+  buildah('add', '--quiet', empty, needBareDebian(), '/');
   buildah('commit', '--quiet', '--rm', empty, baseName);
-  const name = 'localhost/holdfast:tested';
   buildah('build', '--isolation=chroot', '--pull-never', '--format=docker', `--tag=${name}`, release);
+}
 
+/** Builds it, and unpacks it in `store`. */
+export function buildImage(release: string, store: string): Image {
+  const name = 'localhost/holdfast:tested';
+  buildImageAs(name, release, store);
+  const buildah = buildahIn(store);
   const { config } = (JSON.parse(buildah('inspect', '--type=image', name)) as { Docker: { config: Config } })
     .Docker;
   const [uid = 0, gid = 0] = config.User.split(':').map(Number);
   const [how, healthCheck = ''] = config.Healthcheck.Test;
   if (how !== 'CMD-SHELL') throw new Error(`the health check is ${how}`);
   return {
-    root: buildah('mount', buildah('from', '--pull-never', name).trim()).trim(),
+    root: buildah('mount', buildah('from', '--pull-never', name)),
     user: { uid, gid },
     variables: Object.fromEntries(config.Env.map((pair) => [pair.split('=')[0], pair.replace(/^\w+=/, '')])),
     entrypoint: config.Entrypoint,

@@ -6,13 +6,18 @@ import type { Cleanup } from '../../tools/cluster/builder.ts';
 import type { CliResult } from '../../tools/cluster/cli.ts';
 import { Cluster } from '../../tools/cluster/cluster.ts';
 import { eventually } from '../../tools/cluster/eventually.ts';
-import { type CommandOptions, type Deployment, startProduction } from '../../tools/cluster/production.ts';
+import {
+  type CommandOptions,
+  type Deployment,
+  type ProductionOptions,
+  startProduction,
+} from '../../tools/cluster/production.ts';
 import { settled } from '../../tools/cluster/settled.ts';
 import { insist, type Site } from '../../tools/cluster/site.ts';
 import { isOutage, untilOutput } from './waiting.ts';
 import { Writers } from './writers.ts';
 
-/** A cluster stands for one of its standby nodes: an operator does not know which node is active. */
+/** A cluster stands for one of its standby nodes, because an operator does not know which node is active. Pods have one address. */
 type Target = Cluster | Site;
 
 /** Up to nine nodes share one machine. At the default timing they would start elections that no procedure has caused. */
@@ -35,8 +40,12 @@ export class OnCall {
     [this.primary, this.secondary] = deployment.sites;
   }
 
-  static async start(t: Cleanup): Promise<OnCall> {
-    const deployment = await startProduction(t, { witness: true, description: PATIENT });
+  static async start(t: Cleanup, options: ProductionOptions = {}): Promise<OnCall> {
+    return OnCall.of(t, await startProduction(t, { witness: true, description: PATIENT, ...options }));
+  }
+
+  /** Starts the application of a deployment that is up. */
+  static async of(t: Cleanup, deployment: Deployment): Promise<OnCall> {
     const active = await deployment.sites[0].active();
     await insist(active, 'sys/mounts/apps', { type: 'kv-v2' });
     await insist(active, 'sys/policy/app', { policy: APP_POLICY });
@@ -59,7 +68,7 @@ export class OnCall {
 
   /** Runs `holdfast COMMAND`, whose arguments contain no spaces. */
   async attempt(at: Target, command: string, options: CommandOptions = {}): Promise<CliResult> {
-    const server = at instanceof Cluster ? await standbyOf(at) : at;
+    const server = at instanceof Cluster ? await this.#entranceOf(at) : at;
     const result = await this.deployment.cli(server, command.split(' '), options);
     const output = result.stdout + result.stderr;
     // A caller may expect a refusal, and an outage must not pass for one.
@@ -139,6 +148,11 @@ export class OnCall {
       ({ verdict }) => verdict.can_take_over,
     );
     return count;
+  }
+
+  async #entranceOf(cluster: Cluster): Promise<Site | string> {
+    const standby = await standbyOf(cluster);
+    return this.deployment.podsOf(cluster)?.reached() ?? standby;
   }
 
   async #repeat(at: Target, command: string, isExpected: (output: string) => boolean): Promise<void> {

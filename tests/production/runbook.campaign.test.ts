@@ -7,12 +7,10 @@ import { IS_PROOF } from '../../tools/campaign.ts';
 import type { Cleanup } from '../../tools/cluster/builder.ts';
 import { insist } from '../../tools/cluster/site.ts';
 import { familyOf, procFile } from '../../tools/processes.ts';
-import { INCIDENTS, RARE_PROCEDURES } from '../../tools/runbook.ts';
 import { Prometheus } from '../acceptance/nodes/prometheus.ts';
 import { OnCall } from './on-call.ts';
-import { PROCEDURES, type Procedure } from './procedures.ts';
-
-const ROWS = new Map([...INCIDENTS, ...RARE_PROCEDURES].map(({ name, command }) => [name, command]));
+import { PROCEDURES } from './procedures.ts';
+import { asked, ROWS, runProcedures } from './run-procedures.ts';
 
 test('every row of the runbook has a procedure', () => {
   assert.ok(ROWS.has('The primary is down') && ROWS.has('A key has leaked'));
@@ -23,26 +21,10 @@ test('every row of the runbook has a procedure', () => {
 });
 
 test('on-call follows the runbook, and no acknowledged write is lost', async (t) => {
-  const procedures = selected();
-  assert.ok(procedures.length > 0, 'PROCEDURES matches no name');
+  const procedures = asked(PROCEDURES) ?? PROCEDURES.filter(({ inGate }) => inGate || IS_PROOF);
   const call = await OnCall.start(t);
   const fresh = { name: 'A new deployment is unprivileged, monitored and without alerts', run: assertFresh };
-  for (const { name, run } of [fresh, ...procedures]) {
-    let hasPassed = false;
-    await t.test(name, async (step) => {
-      call.history.length = 0;
-      await run(call, step);
-      const command = ROWS.get(name);
-      assert.ok(
-        command === undefined || call.history.some((line) => line.startsWith(command)),
-        `"${command}" did not run`,
-      );
-      step.diagnostic(`${await call.assertProtected()} acknowledged writes were read back`);
-      hasPassed = true;
-    });
-    // A failed procedure leaves the deployment in an unknown state.
-    if (!hasPassed) return t.diagnostic(await call.deployment.logs());
-  }
+  await runProcedures(t, call, [fresh, ...procedures]);
 });
 
 async function assertFresh({ deployment, primary }: OnCall, t: Cleanup): Promise<void> {
@@ -62,10 +44,4 @@ async function assertFresh({ deployment, primary }: OnCall, t: Cleanup): Promise
   await prometheus.holds('sum(up{job="holdfast"}) == 6 and count(up{job="holdfast"}) == 6');
   await prometheus.evaluates();
   await prometheus.isQuiet();
-}
-
-function selected(): readonly Procedure[] {
-  const wanted = process.env['PROCEDURES'];
-  if (wanted !== undefined) return PROCEDURES.filter(({ name }) => new RegExp(wanted).test(name));
-  return PROCEDURES.filter(({ inGate }) => inGate || IS_PROOF);
 }

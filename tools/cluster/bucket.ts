@@ -19,7 +19,7 @@ export const STORES = ['MinIO', 'SeaweedFS'] as const;
 
 /** A round trip to another region, and the time that S3 documents for a request, ms. */
 const [ROUND_TRIP_MS, REQUEST_MS] = [80, 100];
-const KEYS = { aws_access_key_id: 'holdfast', aws_secret_access_key: 'key-of-the-test-bucket' };
+export const KEYS = { aws_access_key_id: 'holdfast', aws_secret_access_key: 'key-of-the-test-bucket' };
 const UPLOADS_AT_ONCE = 8;
 
 export type DistantBucket = {
@@ -78,7 +78,8 @@ export async function startBucket(t: Cleanup, store: (typeof STORES)[number]): P
   return bucket;
 }
 
-async function minio(workspace: Workspace, port: number): Promise<Daemon> {
+/** With certificates in `.minio/certs` of the workspace, it serves TLS. */
+export async function minio(workspace: Workspace, port: number, host = '127.0.0.1'): Promise<Daemon> {
   const data = join(workspace.folder, 'data');
   mkdirSync(data);
   const env = {
@@ -88,7 +89,7 @@ async function minio(workspace: Workspace, port: number): Promise<Daemon> {
     MINIO_BROWSER: 'off',
     MINIO_UPDATE: 'off',
   };
-  return new Daemon(workspace, [needMinio(), 'server', '--quiet', `--address=127.0.0.1:${port}`, data], {
+  return new Daemon(workspace, [needMinio(), 'server', '--quiet', `--address=${host}:${port}`, data], {
     env,
   });
 }

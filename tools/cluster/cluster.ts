@@ -139,10 +139,11 @@ export class Cluster<S extends Site = Site> {
   async active(): Promise<S> {
     const activeIn = (views: readonly AnyJson[]) => {
       const claimants = this.servers.filter((_, at) => views[at]?.is_self);
-      // A hardened listener may redact the address. Then exactly one node has to say that it is active.
+      // A hardened listener may redact the address, and pods share theirs. So exactly one node has to say that it is active.
       const names = ({ leader_address: address }: AnyJson, server: S) =>
-        address === server.node.address ||
-        (this.isHardened && address === '' && claimants.length === 1 && claimants[0] === server);
+        this.isHardened
+          ? [server.node.address, ''].includes(address) && claimants.length === 1 && claimants[0] === server
+          : address === server.node.address;
       return this.servers.find((server) => this.isLone || views.every((view) => names(view, server)));
     };
     const views = await eventually(

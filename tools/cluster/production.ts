@@ -1,17 +1,20 @@
 /**
  * The production shape: two sites of three hosts, from `deploy generate` and `deploy up`. The servers run from the content of the
  * release archive, as a user who is not root, on the generated files unchanged. HAProxy is in front, and no root token exists.
- * By default each host has a loopback address, so that the test process and a browser reach it.
+ * By default each host has a loopback address, so that the test process and a browser reach it. production/on-kubernetes.ts puts
+ * sites into pods.
  */
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { API_PORT, CLUSTER_PORT } from '../../server/src/config/address.ts';
 import { LAYOUT, NODE_FILES } from '../../server/src/deploy/layout.ts';
 import { startEtcd } from '../../server/src/storage/etcd/testing/etcd-cluster.ts';
 import { needBundledEtcd, needRoot } from '../need.ts';
 import { type Answer, type ApiOptions, callApi, successOf } from './api.ts';
+import type { TlsFiles } from './certificates.ts';
 import { type CliResult, runCli } from './cli.ts';
 import { Cluster } from './cluster.ts';
 import { eventually } from './eventually.ts';
@@ -19,6 +22,8 @@ import type { ClusterNode } from './node.ts';
 import { freePort } from './ports.ts';
 import { environmentOf, giveToUser, type Hosts, NAMESPACES } from './production/host.ts';
 import { install } from './production/install.ts';
+import { PodNode, type PodSite } from './production/pods.ts';
+import type { BackupFault, ThirdSite } from './production/third-site.ts';
 import { Site } from './site.ts';
 import type { Cleanup } from './workspace.ts';
 
@@ -41,6 +46,10 @@ export type ProductionOptions = {
   /** Lines added to the description. */
   readonly description?: string;
   readonly network?: Network;
+  /** The sites that run on Kubernetes, by name. They have no hosts in `network`. */
+  readonly pods?: ReadonlyMap<string, PodSite>;
+  /** It has the witness, and the backups, which are otherwise in a directory. */
+  readonly thirdSite?: ThirdSite;
 };
 
 export type Network = {
@@ -48,6 +57,8 @@ export type Network = {
   readonly hosts: readonly (readonly string[])[];
   /** The address from which HAProxy connects. */
   readonly balancer: string;
+  /** The address at which it listens; one of loopback by default. */
+  readonly publicHost?: string;
   /** Called before the directories of `host` are created below `root`. Returns the command prefix that enters its network. */
   prepare(host: string, root: string): readonly string[];
 };
@@ -64,6 +75,14 @@ const CLIENT_TIMEOUT = '180s';
 const LOG_LINES_MAX = 15;
 const BALANCER_HOST = '127.10.0.1';
 const WITNESS_HOST = '127.10.3.1';
+/** The chart has fixed ports, and the test has a network of its own. */
+const POD_PORTS: Ports = {
+  api: API_PORT,
+  cluster: CLUSTER_PORT,
+  metrics: 8210,
+  balancer: 8443,
+  witness: 2379,
+};
 const LOOPBACK: Network = {
   hosts: [1, 2].map((site) => [1, 2, 3].map((node) => `127.10.${site}.${node}`)),
   // Every connection on loopback comes from there.
@@ -113,19 +132,21 @@ export class Deployment {
     this.folder = join(this.#root, 'deployment');
     this.backupDirectory = join(this.#root, 'backups');
     this.caFile = join(this.folder, LAYOUT.ca);
-    this.publicAddress = `https://${BALANCER_HOST}:${ports.balancer}`;
+    this.publicAddress = `https://${this.#network.publicHost ?? BALANCER_HOST}:${ports.balancer}`;
   }
 
   /** Generates the files and ships them to the hosts. Starts only the witness. */
   static async create(t: Cleanup, options: ProductionOptions = {}): Promise<Deployment> {
     needRoot('each host is a mount namespace');
-    const ports = {
-      api: await freePort(),
-      cluster: await freePort(),
-      metrics: await freePort(),
-      balancer: await freePort(),
-      witness: await freePort(),
-    };
+    const ports = options.pods
+      ? POD_PORTS
+      : {
+          api: await freePort(),
+          cluster: await freePort(),
+          metrics: await freePort(),
+          balancer: await freePort(),
+          witness: await freePort(),
+        };
     const deployment = new Deployment(ports, options);
     t.after(() => deployment.#remove());
     await deployment.#prepare();
@@ -147,6 +168,16 @@ export class Deployment {
   /** The password of the user `admin`. */
   get adminPassword(): string {
     return this.#read(LAYOUT.administrator('admin'));
+  }
+
+  /** The backups, as `-from` takes them. */
+  get backupLocation(): string {
+    return this.#options.thirdSite?.backupLocation ?? this.backupDirectory;
+  }
+
+  /** Undefined for a site on hosts. */
+  podsOf(site: Cluster): PodSite | undefined {
+    return this.#options.pods?.get(site.name);
   }
 
   /** Starts the servers of one site. */
@@ -189,24 +220,27 @@ export class Deployment {
     return callApi({ address: this.publicAddress, caFile: this.caFile, ...options }, method, path, body);
   }
 
-  /** Runs the installed CLI against a node or an address. */
-  cli(at: Site | string, args: readonly string[], options: CommandOptions = {}): Promise<CliResult> {
+  /** Runs the installed CLI against a node or an address. It reaches a single pod through `kubectl port-forward`. */
+  async cli(at: Site | string, args: readonly string[], options: CommandOptions = {}): Promise<CliResult> {
     const { token = this.onCallToken, stdin } = options;
+    await using forwards = new AsyncDisposableStack();
+    const addressOf = ({ node }: Site) =>
+      node instanceof PodNode ? node.forward({ after: (end) => forwards.defer(end) }) : node.address;
     const env = {
-      VAULT_ADDR: typeof at === 'string' ? at : at.node.address,
+      VAULT_ADDR: typeof at === 'string' ? at : await addressOf(at),
       VAULT_CACERT: typeof at === 'string' ? this.caFile : at.node.tls.caFile,
       VAULT_CLIENT_TIMEOUT: CLIENT_TIMEOUT,
       ...(token !== '' && { VAULT_TOKEN: token }),
     };
-    return this.#run(args, env, stdin);
+    return await this.#run(args, env, stdin);
   }
 
   /** The end of each server's log, without audit entries. */
   async logs(): Promise<string> {
-    const nodes = this.sites.flatMap(({ servers }) => servers.map(({ node }) => node));
-    const ends = nodes.map(async (node) => {
+    const nodes = this.sites.flatMap(({ name, servers }) => servers.map(({ node }) => ({ name, node })));
+    const ends = nodes.map(async ({ name, node }) => {
       const lines = (await node.log()).split('\n').filter((line) => !line.startsWith('{'));
-      return `== ${node.name}\n${lines.slice(-LOG_LINES_MAX).join('\n')}\n`;
+      return `== ${name}: ${node.name}\n${lines.slice(-LOG_LINES_MAX).join('\n')}\n`;
     });
     return (await Promise.all(ends)).join('');
   }
@@ -220,13 +254,23 @@ export class Deployment {
     );
   }
 
+  /** Edits the description, and generates the files. */
+  async redescribe(old: string | RegExp, text: string): Promise<void> {
+    writeFileSync(join(this.folder, DESCRIPTION), this.#read(DESCRIPTION).replace(old, text));
+    await this.deploy('generate');
+  }
+
+  /** Makes every backup fail. */
+  async breakBackups(): Promise<BackupFault> {
+    if (this.#options.thirdSite) return this.#options.thirdSite.stopBucket();
+    const { mode } = statSync(this.backupDirectory);
+    chmodSync(this.backupDirectory, 0o500);
+    return { error: 'EACCES', repair: async () => chmodSync(this.backupDirectory, mode) };
+  }
+
   /** Describes `host` in the place of `old`, generates the files, and returns its server, which has none yet. */
   async replace(old: Site, host: string): Promise<Site> {
-    writeFileSync(
-      join(this.folder, DESCRIPTION),
-      this.#read(DESCRIPTION).replace(`"${old.node.host}"`, `"${host}"`),
-    );
-    await this.deploy('generate');
+    await this.redescribe(`"${old.node.host}"`, `"${host}"`);
     const server = new Site(this.#createNode(host)).useKeysOf(old);
     for (const site of this.sites) site.servers = site.servers.map((one) => (one === old ? server : one));
     return server;
@@ -236,34 +280,47 @@ export class Deployment {
   wipe({ node }: Site): void {
     assert.ok(!node.running, `${node.name} is running`);
     removeFolder(node.dataFolder);
-    giveToUser(node.dataFolder);
+    // The kubelet gives a volume to the pod's group.
+    if (node instanceof PodNode) mkdirSync(node.dataFolder);
+    else giveToUser(node.dataFolder);
   }
 
   async #prepare(): Promise<void> {
     chmodSync(this.#root, 0o755);
     mkdirSync(this.folder, { mode: 0o700 });
-    const witness = this.#options.witness ? await this.#startWitness() : '';
+    const { thirdSite } = this.#options;
+    const witness = thirdSite?.witness ?? (this.#options.witness ? await this.#startWitness() : '');
     writeFileSync(join(this.folder, DESCRIPTION), this.#describe(witness));
     await this.deploy('generate');
+    await thirdSite?.start(this.#authority());
     for (const [at, site] of this.sites.entries()) {
       site.isHardened = true;
-      site.servers = (this.#network.hosts[at] ?? []).map((host) => new Site(this.#createNode(host)));
-      await Promise.all(site.servers.map((server) => this.ship(server)));
+      const pods = await this.podsOf(site)?.install(
+        this.folder,
+        join(this.#root, site.name),
+        this.#authority(),
+      );
+      for (const pod of pods ?? []) this.#ends.push(() => pod.retire());
+      const nodes = pods ?? (this.#network.hosts[at] ?? []).map((host) => this.#createNode(host));
+      site.servers = nodes.map((node) => new Site(node));
+      if (pods === undefined) await Promise.all(site.servers.map((server) => this.ship(server)));
     }
   }
 
   #describe(witness: string): string {
     const { seal = 'static', description = '' } = this.#options;
     const { api, cluster, metrics } = this.#ports;
-    const sites = this.sites.map(
-      ({ name }, at) => `site "${name}" { hosts = ${JSON.stringify(this.#network.hosts[at])} }`,
-    );
+    const sites = this.sites.map((site, at) => {
+      const nodes = this.podsOf(site)?.stanza ?? `hosts = ${JSON.stringify(this.#network.hosts[at])}`;
+      return `site "${site.name}" {\n${nodes}\n}`;
+    });
+    const directory = `backup { to = "${this.#hosts.backupPath ?? this.backupDirectory}" }`;
     return `public_addr    = "${this.publicAddress}"
 load_balancers = ["${this.#network.balancer}"]
 ports { api = ${api}, cluster = ${cluster}, metrics = ${metrics} }
 ${typeof seal === 'string' ? `seal "${seal}" {}` : seal.stanza}
 ${sites.join('\n')}
-backup { to = "${this.#hosts.backupPath ?? this.backupDirectory}" }
+${this.#options.thirdSite?.backup ?? directory}
 ${witness}
 ${description}
 `;
@@ -292,10 +349,7 @@ ${description}
           caFile: this.caFile,
           certFile: join(folder, 'etc/holdfast', NODE_FILES.certificate),
           keyFile: join(folder, 'etc/holdfast', NODE_FILES.key),
-          authority: {
-            certificate: new X509Certificate(this.#read(LAYOUT.ca)).raw,
-            privateKey: createPrivateKey(this.#read(LAYOUT.caKey)).export({ type: 'pkcs8', format: 'der' }),
-          },
+          authority: this.#authority(),
         },
         launch: {
           prefix: this.#network.prepare(host, folder),
@@ -310,9 +364,16 @@ ${description}
     return node;
   }
 
+  #authority(): TlsFiles['authority'] {
+    return {
+      certificate: new X509Certificate(this.#read(LAYOUT.ca)).raw,
+      privateKey: createPrivateKey(this.#read(LAYOUT.caKey)).export({ type: 'pkcs8', format: 'der' }),
+    };
+  }
+
   #run(args: readonly string[], env: Readonly<Record<string, string>>, stdin = ''): Promise<CliResult> {
     return runCli(args, {
-      env: { HOME: this.#root, ...env },
+      env: { HOME: this.#root, ...this.#options.thirdSite?.variables, ...env },
       stdin,
       bin: dirname(this.program),
       cwd: this.folder,

@@ -1,6 +1,6 @@
 /** Recoveries from the backups that `deploy up` has configured. */
 import assert from 'node:assert/strict';
-import { chmodSync, statSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LAYOUT } from '../../../server/src/deploy/layout.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
@@ -65,14 +65,14 @@ export async function goBackInTime(call: OnCall): Promise<void> {
 
 export async function backupsAreFailing(call: OnCall): Promise<void> {
   const { primary, deployment } = call;
-  const { mode } = statSync(deployment.backupDirectory);
-  chmodSync(deployment.backupDirectory, 0o500);
+  const fault = await deployment.breakBackups();
   // Both runs only spare the wait for the schedule.
   assert.notEqual((await call.attempt(primary, 'operator dr backup run -full')).status, 0);
   await call.isSentTo(primary, 'backups-are-failing');
-  await call.watch(primary, 'operator dr status -brief', /^Problem: +The backup "main" has failed: EACCES/m);
+  const problem = new RegExp(`^Problem: +The backup "main" has failed: ${fault.error}`, 'm');
+  await call.watch(primary, 'operator dr status -brief', problem);
   await call.watch(primary, 'operator dr doctor', /^backups +warn/m);
-  chmodSync(deployment.backupDirectory, mode);
+  await fault.repair();
   await call.run(primary, 'operator dr backup run -full');
 }
 
@@ -108,7 +108,7 @@ export async function everyClusterIsLost(call: OnCall): Promise<void> {
   writers.start();
 
   const token = await startEmpty(call, primary);
-  const from = `-from=${deployment.backupDirectory}`;
+  const from = `-from=${deployment.backupLocation}`;
   await call.run(primary, `operator dr backup list ${from}`, { token });
   await call.run(primary, `operator dr backup restore -force -replace-original ${from} -yes`, { token });
   primary.use(secondary.keys, secondary.token, secondary.threshold);

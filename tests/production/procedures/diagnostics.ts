@@ -27,14 +27,9 @@ export async function diagnostics(call: OnCall): Promise<void> {
     for (const [command, expected] of Object.entries(ON_BOTH_SITES))
       await call.watch(standby, command, expected);
 
-    const [program = '', ...prefix] = standby.node.launch.prefix ?? [];
-    const args = [
-      ...prefix,
-      deployment.program,
-      'operator',
-      'diagnose',
-      '-config=/etc/holdfast/holdfast.hcl',
-    ];
+    const { launch, configFile } = standby.node;
+    const diagnose = [launch.program ?? assert.fail(), 'operator', 'diagnose', `-config=${configFile}`];
+    const [program = '', ...args] = [...(launch.prefix ?? []), ...diagnose];
     await eventually(
       () => promisify(execFile)(program, args).catch((error) => error),
       // Exit code 2 is for warnings, such as one about this machine's swap.

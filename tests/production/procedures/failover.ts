@@ -69,7 +69,10 @@ export async function arm(call: OnCall): Promise<void> {
   await call.watch(call.secondary, 'operator dr auto-failover status -field=armed', /^true$/);
 }
 
-async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'failback'): Promise<void> {
+export async function changeRoles(
+  call: OnCall,
+  command: 'failover' | 'switchover' | 'failback',
+): Promise<void> {
   await call.watch(call.secondary, `operator dr ${command} -dry-run`, /would\s+start/);
   await call.run(call.secondary, `operator dr ${command} -cluster=${call.secondary.name}`);
   const logs = call.secondary.servers.map(({ node }) => join(node.dataFolder, 'dr-operations.log'));
@@ -81,7 +84,7 @@ async function changeRoles(call: OnCall, command: 'failover' | 'switchover' | 'f
   await call.writers.nextWrite();
 }
 
-async function failOver(call: OnCall): Promise<void> {
+export async function failOver(call: OnCall): Promise<void> {
   await untilOutput(
     () => call.attempt(call.secondary, 'operator dr serving -format=json'),
     ({ stdout }) => stdout.includes('"serving": null'),
@@ -100,7 +103,7 @@ async function rejoin(call: OnCall): Promise<void> {
 }
 
 /** `oldPrimaryIsBack` forces a stranded set. Otherwise there is one only if a write was in flight. */
-async function recoverLostWrites(call: OnCall): Promise<void> {
+export async function recoverLostWrites(call: OnCall): Promise<void> {
   await call.run(call.primary, 'operator dr report');
   // The list is incomplete while the link to the former primary is down.
   await call.watch(

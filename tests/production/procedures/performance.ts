@@ -5,6 +5,7 @@ import { chmodSync, copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Cleanup, PERFORMANCE } from '../../../tools/cluster/builder.ts';
 import type { Cluster } from '../../../tools/cluster/cluster.ts';
+import { hostsOutside } from '../../../tools/cluster/production/on-kubernetes.ts';
 import { Deployment } from '../../../tools/cluster/production.ts';
 import { settled } from '../../../tools/cluster/settled.ts';
 import { type OnCall, PATIENT } from '../on-call.ts';
@@ -44,7 +45,12 @@ export async function performancePrimaryIsLost(call: OnCall, t: Cleanup): Promis
 /** The performance secondary is the first site of another deployment, which has its own CA. */
 async function addRegion(call: OnCall, t: Cleanup): Promise<Cluster> {
   const { primary, deployment } = call;
-  const other = await Deployment.create(t, { names: ['virginia', 'oregon'], description: PATIENT });
+  const hasPods = deployment.sites.some((site) => deployment.podsOf(site) !== undefined);
+  const other = await Deployment.create(t, {
+    names: ['virginia', 'oregon'],
+    description: PATIENT,
+    ...(hasPods && { network: hostsOutside(2) }),
+  });
   const [region] = other.sites;
   shipCa(deployment, region);
   await other.start(region);

@@ -1,8 +1,7 @@
 /** The recovery of a Raft cluster from one survivor. */
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { giveToUser } from '../../../tools/cluster/production/host.ts';
+import { chownSync, existsSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { OnCall } from '../on-call.ts';
 
 export async function quorumIsLost(call: OnCall): Promise<void> {
@@ -16,7 +15,8 @@ export async function quorumIsLost(call: OnCall): Promise<void> {
   const { name, host, clusterPort, dataFolder } = survivor.node;
   const peers = join(dataFolder, 'raft', 'peers.json');
   writeFileSync(peers, JSON.stringify([{ id: name, address: `${host}:${clusterPort}`, non_voter: false }]));
-  giveToUser(dataFolder);
+  const { uid, gid } = statSync(dirname(peers));
+  chownSync(peers, uid, gid);
   await primary.resume([survivor]);
   await call.writers.nextWrite();
   assert.equal((await call.run(survivor, 'operator raft list-peers')).match(/true$/gm)?.length, 1);

@@ -6,7 +6,7 @@ import {
   needBundledEtcd,
   needEtcd,
   needKerberos,
-  needKubeApiserver,
+  needKubernetes,
   needPlugin,
   needPrograms,
   needVault,
@@ -28,7 +28,7 @@ const PLUGINS = [
 
 isolate(() => {
   needPrograms('curl', 'haproxy', 'openssl', 'redis-server', '/usr/sbin/slapd');
-  for (const need of [needBundledEtcd, needEtcd, needKerberos, needKubeApiserver, needVault]) need();
+  for (const need of [needBundledEtcd, needEtcd, needKerberos, needKubernetes, needVault]) need();
   for (const { name } of PLUGINS) needPlugin(`vault-plugin-${name}`);
 });
 

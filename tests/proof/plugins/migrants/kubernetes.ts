@@ -5,12 +5,13 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type AnyJson, callApi } from '../../../../tools/cluster/api.ts';
+import { ADMIN_TOKEN } from '../../../../tools/cluster/kubernetes/api-server.ts';
 import { until } from '../../../../tools/cluster/node.ts';
 import { insist, type Site } from '../../../../tools/cluster/site.ts';
 import { ROOT } from '../../../../tools/layers.ts';
 import { needPlugin } from '../../../../tools/need.ts';
 import { blocksOf, looksLike } from '../../../acceptance/docs-guide.ts';
-import { ADMIN_TOKEN, PODS, startKubernetes, VAULT } from '../../platforms/kube-apiserver.ts';
+import { PODS, startKubernetes, VAULT } from '../../platforms/kube-apiserver.ts';
 import type { SetUp } from '../migrant.ts';
 
 export const kubernetes: SetUp = async (t, vault, directory) => {
