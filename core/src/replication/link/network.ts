@@ -9,7 +9,7 @@ import { Fault } from '../../base/refusal.ts';
 
 /** A cluster may listen for several protocols at once, each with its own certificates. */
 export const PERFORMANCE_ALPN = 'replication_performance_v1';
-/** Only a handshake, with which a primary shows that it reaches a DR secondary. */
+/** Only a handshake, with which a primary shows that it reaches a secondary. */
 export const WAY_BACK_ALPN = 'replication_way_back_v1';
 
 export type TlsMaterial = {
