@@ -92,6 +92,17 @@ const SCRIPTS: readonly (readonly Step[])[] = [
     issuer(8, 'a'),
     { kind: 'put-back-prefix', prefix: 'one/' },
   ],
+  // A failover loses a new password, and the new primary disables its mount. A restore brings that back after the drop.
+  [
+    LOGIN,
+    { kind: 'diverge', by: 'fail-over' },
+    { ...LOGIN, id: 6 },
+    { kind: 'fail-over' },
+    { kind: 'disable', mount: USER.mount },
+    { kind: 'rejoin' },
+    { kind: 'drop' },
+    { kind: 'restore-again' },
+  ],
   // Another tenant creates a key in a mount that it was given, and the mount is disabled there.
   ...(['pki', 'totp', 'transit'] as const).map((type): readonly Step[] => [
     allow('app', 'keys/'),

@@ -13,6 +13,8 @@ export type Review = {
   readonly keys: readonly string[];
   /** Describes each revocation that is not in force. */
   readonly revocations: readonly string[];
+  /** The UUIDs of the mounts that this cluster has disabled, and whose lost revocations a restore or a recovery would need. */
+  readonly disabled: readonly string[];
   /** A restriction that the primary applies by itself has failed, and is tried again. */
   readonly hasFailures: boolean;
   /** Nothing is left that could be put back or exported. */

@@ -547,7 +547,7 @@ export class LaterWrites {
 }
 
 /** Whether a stranded write to the family may have ended a credential, as that of a user does with a password. */
-function mayRevoke({ table }: MountEntry, family: KeyFamily | undefined): boolean {
+export function mayRevoke({ table }: Pick<MountEntry, 'table'>, family: KeyFamily | undefined): boolean {
   return (
     family !== undefined &&
     (family.revokes || (table === 'auth' && family.isLogin && family.class === 'credential'))

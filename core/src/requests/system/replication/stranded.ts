@@ -116,7 +116,8 @@ async function mustBeDispensable(core: Core, set: StrandedSet): Promise<void> {
     () => true,
   );
   // A secondary may not have received the review that followed a put-back yet.
-  const allows = ({ keys, revocations }: Review) => keys.length + revocations.length === 0;
+  const allows = ({ keys, revocations, disabled }: Review) =>
+    keys.length + revocations.length + disabled.length === 0;
   const review = isReviewer(core, set)
     ? own
     : await awaitReview({ store: core.store, timers: core.env.timers }, set, undefined, allows);
@@ -137,6 +138,10 @@ async function mustBeDispensable(core: Core, set: StrandedSet): Promise<void> {
   if (held.length > 0)
     throw badRequest(
       `the stranded set has ${held.join(' and ')}: use "put-back" on the primary first, and repeat there what it cannot put back. ${FORCE}`,
+    );
+  if (review.disabled.length > 0)
+    throw badRequest(
+      `the stranded set may have ${named('revocations in a disabled mount', review.disabled)}. Without it, a restore or recovery of that mount would revive those credentials. ${FORCE}`,
     );
 }
 

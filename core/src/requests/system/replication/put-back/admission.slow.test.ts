@@ -39,7 +39,7 @@ function markReviewed({ vault: { core } }: Site, former: Site): Promise<void> {
     complete: true,
   };
   return core.store.transact(async (tx) =>
-    putReview(tx, set, { keys: [], revocations: [], hasFailures: false, isEmpty: false }),
+    putReview(tx, set, { keys: [], revocations: [], disabled: [], hasFailures: false, isEmpty: false }),
   );
 }
 

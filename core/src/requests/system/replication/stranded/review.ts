@@ -13,7 +13,7 @@ import { paceOf } from '../../../../base/pace.ts';
 import { Refusal } from '../../../../base/refusal.ts';
 import { orAborted } from '../../../../base/scope.ts';
 import { familyOf, type KeyTable, keyMaterialPath } from '../../../../model/logical/key-table.ts';
-import { isBeingDeleted, removedBy } from '../../../../model/mounts/deletions.ts';
+import { isBeingDeleted, isPurgeStep, removedBy } from '../../../../model/mounts/deletions.ts';
 import { type MountEntry, mountRequestPath } from '../../../../model/mounts/mount.ts';
 import { isNamespaceDeleted } from '../../../../model/mounts/tombstones.ts';
 import type { LocatedStrandedSet } from '../../../../replication/operations/stranded-survey.ts';
@@ -23,6 +23,7 @@ import { logicalKey } from '../../../../storage/barrier/namespace-view.ts';
 import { type Tx, withoutWrites } from '../../../../storage/barrier/store.ts';
 import { viewOf } from '../../../../storage/barrier/view.ts';
 import type { Core } from '../../../kernel/core.ts';
+import { mayRevoke } from '../../recovery/later-writes.ts';
 import { lostWrites, type MountWrites, mountWrites } from '../put-back/lost-writes.ts';
 import { type LostWrite, planOf, type WritePlan } from '../put-back/plan.ts';
 import { KEYS } from '../put-back/prerequisites.ts';
@@ -180,16 +181,20 @@ async function reviewSet(
   const due = hasLeft ? stranded : beforeCopy(stranded);
   const revocations =
     due === stranded ? all : await revocationsIn(due, (await restrictionsIn(core, due)).noted);
-  const { keys, hasMore } = await remainder(core, stranded, mounts).catch((error: unknown) => {
+  const { keys, disabled, hasMore } = await remainder(core, stranded, mounts).catch((error: unknown) => {
     if (!(error instanceof Refusal) || error.status !== 413) throw error;
-    return { keys: ['any among more writes than can be compared at once'], hasMore: true };
+    return { keys: ['any among more writes than can be compared at once'], disabled: [], hasMore: true };
   });
   const review = {
     keys: keys.slice(0, NAMED_MAX),
     revocations: isOfRejoin ? revocations.slice(0, NAMED_MAX) : [],
+    disabled: isOfRejoin ? disabled.slice(0, NAMED_MAX) : [],
     hasFailures,
     isEmpty:
-      set.complete && !hasMore && noted.length + all.length === 0 && !(await underliesAnother(core, set)),
+      set.complete &&
+      !hasMore &&
+      noted.length + all.length + disabled.length === 0 &&
+      !(await underliesAnother(core, set)),
   };
   if (!sameJson(review, last))
     await core.store.transact(async (tx) => {
@@ -255,15 +260,21 @@ async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: Mount
       if (losesKey || (mayHoldKey && (await addsKey(tx, write, plan)))) keys.push(write.path);
     });
   }
-  return { keys: [...keys, ...orphaned.names()], hasMore };
+  return { keys: [...keys, ...orphaned.names()], disabled: [...orphaned.revoking], hasMore };
 }
 
-/** The keys that a set has in mounts which this cluster has disabled. Their type is unknown by now, so every backend is asked. */
+/**
+ * The keys and revocations that a set has in mounts which this cluster has disabled. Their type is unknown by now, so every backend
+ * is asked.
+ */
 class KeysWithoutMount {
+  /** The UUIDs of the mounts with a write that may have ended a credential. */
+  readonly revoking = new Set<string>();
   readonly #tables: readonly KeyTable[];
   /** Their names, by mount UUID and storage key. */
   readonly #mounts = new Map<string, Map<string, string>>();
   #record: LostOp['record'];
+  #isPurge = false;
 
   constructor({ backends }: Core) {
     this.#tables = backends.map(({ keys }) => keys);
@@ -271,13 +282,18 @@ class KeysWithoutMount {
 
   see({ owner, key, value, record }: LostOp): void {
     // The former primary has given up the keys of a mount that it disabled itself.
-    if (record !== undefined && record !== this.#record)
+    if (record !== undefined && record !== this.#record) {
       for (const uuid of removedBy(record.ops)) this.#mounts.delete(uuid);
+      this.#isPurge = isPurgeStep(record.ops);
+    }
     this.#record = record;
-    const [, uuid, below] =
-      (owner === undefined && /^\w+\/(?:logical|auth)\/([^/]+)\/(.+)$/s.exec(key)) || [];
+    const [, table, uuid, below] =
+      (owner === undefined && /^\w+\/(logical|auth)\/([^/]+)\/(.+)$/s.exec(key)) || [];
     if (uuid === undefined || below === undefined) return;
     const inMount = logicalKey(key)?.key ?? below;
+    const mount = { table: table === 'auth' ? table : 'mounts' } as const;
+    if (!(record && this.#isPurge) && this.#tables.some((one) => mayRevoke(mount, familyOf(one, inMount))))
+      this.revoking.add(uuid);
     const path = this.#tables
       .map((table) => keyMaterialPath(table, inMount))
       .find((one) => one !== undefined);
