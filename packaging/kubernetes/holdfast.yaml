@@ -112,9 +112,9 @@ spec:
           ports:
             - { name: https, containerPort: 8200 }
             - { name: https-internal, containerPort: 8201 }
-          # Ready means that the pod serves or can take over, also on a DR secondary.
+          # Ready means that the pod serves or can take over, also on a DR secondary. The other parameters are for an earlier image.
           readinessProbe:
-            httpGet: { path: "/v1/sys/health?ready=true", port: https, scheme: HTTPS }
+            httpGet: { path: "/v1/sys/health?ready=true&standbyok=true&perfstandbyok=true&drsecondarycode=200", port: https, scheme: HTTPS }
             periodSeconds: 2
             failureThreshold: 2
           # A sealed node counts as live: a restart would not unseal it.

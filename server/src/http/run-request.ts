@@ -86,7 +86,7 @@ export async function runRequest(options: {
           isLast: relayed.headers.connection === 'close' || CLOSE_HEADER in relayed.headers,
         };
       refused = true;
-      if (performance.now() > until) return unforwarded(destination.to.apiAddress);
+      if (head.node === undefined && performance.now() > until) return unforwarded(destination.to.apiAddress);
     }
     await pause(PAUSE_MS);
   }

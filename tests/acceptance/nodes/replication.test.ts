@@ -43,8 +43,8 @@ test('each side follows the active node of the other, before and after a switcho
   // The nodes listen there themselves, for each other.
   const ports = await until('the cluster port was tried', async () => {
     const data = await first.read('sys/replication/dr/status', '');
-    const checks = (data.checks ?? []) as readonly { readonly name: string; readonly state: string }[];
-    const found = checks.filter(({ name }) => name === 'cluster-port');
+    const checks = (data.checks ?? []) as readonly Readonly<Record<'name' | 'subject' | 'state', string>>[];
+    const found = checks.filter(({ name, subject }) => name === 'cluster-port' && subject !== 'way back');
     return found.length > 0 ? found : undefined;
   });
   assert.deepEqual(

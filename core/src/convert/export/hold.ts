@@ -46,7 +46,7 @@ export class Hold {
     const former = replication.absentFormerPrimary();
     if (former !== undefined)
       throw badRequest(
-        `an export must stop every cluster of the replication set, but the former primary ${former} does not follow this one, and may still serve. Run "holdfast operator dr follow" there. If it is gone for good, rebuild its site, or disable DR replication here`,
+        `an export must stop every cluster of the replication set, but the former primary ${former} does not follow this one, and may still serve. Run "holdfast operator dr follow" there. If it is gone for good, rebuild its site at its address, or disable DR replication here`,
       );
     if (await replication.guard.areAllSecondariesFollowing()) return;
     throw badRequest(

@@ -43,14 +43,16 @@ export function clusterView({ clusterName = '', clusterId, apiAddress }: Peer): 
 }
 
 /**
- * The primary that this one has replaced, until that cluster follows it, or one that was rebuilt under its name. It may be serving
- * or be promoted again.
+ * The primary that this one has replaced, until that cluster follows it, or one that was rebuilt at its address or under a name that
+ * only it had. It may be serving or be promoted again.
  */
-export function absentFormerPrimary({ state }: DrContext): Peer | undefined {
-  const row = state.row();
-  const former = row.mode === 'primary' && row.announceTo ? primaryIn(row.announceTo) : undefined;
-  const isRebuilt = state
-    .sessions()
-    .some(({ clusterName }) => clusterName && clusterName === former?.clusterName);
-  return isRebuilt ? undefined : former;
+export function absentFormerPrimary(dr: DrContext): Peer | undefined {
+  const row = dr.state.row();
+  if (row.mode !== 'primary' || row.announceTo === undefined) return undefined;
+  const former = primaryIn(row.announceTo);
+  const name = former.clusterName === selfOf(dr).clusterName ? undefined : former.clusterName;
+  const isRebuilt = ({ clusterName, clusterAddresses }: Peer) =>
+    (name !== undefined && clusterName === name) ||
+    clusterAddresses.some((address) => former.clusterAddresses.includes(address));
+  return dr.state.sessions().some(isRebuilt) ? undefined : former;
 }

@@ -56,9 +56,10 @@ export class WayBackProbe {
     this.#known = { dueAt: 0 };
   }
 
-  /** The last result. It stays while the primary cannot be asked. */
+  /** The last result. While the primary cannot be asked, a failure stays, and a pass is no longer known. */
   checks(): readonly Check[] {
-    return this.#known.check ? [this.#known.check] : [];
+    const { check } = this.#known;
+    return check && (check.state !== 'go' || this.#dr.state.view().connection === 'ready') ? [check] : [];
   }
 
   /** Asks the primary now, if this cluster streams from one. */
