@@ -19,7 +19,7 @@ export function loadBalancerIp(index: number): string {
 
 /** Writes the settings and the plugins of CNI into `folder`. `plugins` has those of the CNI project. */
 export function layPodNetwork(
-  { enter: [, ...enter] }: Worker,
+  { enter: [program = '', ...enter] }: Worker,
   folder: string,
   plugins: string,
   namespaces: readonly string[],
@@ -50,6 +50,6 @@ sed "s|SUBNET|$subnet|" | ${plugins}/host-local
   }
 }
 `;
-  must('nsenter', [...enter, 'nft', '-f', '-'], rules);
-  must('nsenter', [...enter, 'ip', 'route', 'add', 'unreachable', POD_IPS]);
+  must(program, [...enter, 'nft', '-f', '-'], rules);
+  must(program, [...enter, 'ip', 'route', 'add', 'unreachable', POD_IPS]);
 }

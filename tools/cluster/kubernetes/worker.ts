@@ -14,9 +14,9 @@ import { OUTSIDE } from './outside.ts';
 
 export type Worker = {
   readonly address: string;
-  /** Runs a program in its network namespace. */
+  /** Runs a program in its network namespace and its control groups. */
   readonly enter: readonly string[];
-  /** Runs a program in all of its namespaces and control groups. */
+  /** Runs a program in its other namespaces too. */
   readonly enterAll: readonly string[];
   /** The processes of a container, by their IDs on this machine. */
   processesOf(containerId: string): readonly number[];
@@ -84,13 +84,21 @@ export async function startWorker(workspace: Workspace): Promise<Worker> {
   must('nsenter', [...enter.slice(1), 'ip', '-batch', '-'], inside);
   return {
     address: ADDRESS,
-    enter,
+    enter: [...joining, ...enter],
     enterAll: [...joining, ...enter, '--pid', '--mount', '--ipc', '--uts', '--cgroup'],
     processesOf: (containerId) =>
-      globSync(`${groups.get('pids')}/kubepods/**/${containerId}/cgroup.procs`).flatMap((file) =>
-        readFileSync(file, 'utf8').split('\n').filter(Boolean).map(Number),
-      ),
+      globSync(`${groups.get('pids')}/kubepods/**/${containerId}`).flatMap(membersOf),
   };
+}
+
+function membersOf(group: string): readonly number[] {
+  try {
+    return readFileSync(join(group, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean).map(Number);
+  } catch (error) {
+    // The group goes with its container.
+    if (!/ENOENT|ENODEV/.test(String(error))) throw error;
+    return [];
+  }
 }
 
 function hierarchies(): readonly Hierarchy[] {
