@@ -126,7 +126,7 @@ const SCRIPTS: readonly (readonly Step[])[] = [
       { kind: 'diverge', by: 'restore' },
       DELETE_ISSUER,
       ...replacement,
-      { kind: 'restore', revivesCredentials },
+      { kind: 'restore', ...(revivesCredentials && { revivesCredentials }) },
       { kind: 'put-back-prefix', prefix: 'one/' },
     ]),
   ),
