@@ -35,6 +35,8 @@ test('impossible pairs follow from the preconditions', () => {
     'failover > put-back': 'the cluster with the stranded writes is down',
     'failover > doctor': 'there is no DR secondary',
     'doctor > follow': 'no former primary is down',
+    'failover > correct-address': 'there is no DR secondary',
+    'correct-address > follow': 'no former primary is down',
     'failover > export': 'the former primary is down',
     'export > follow': 'no former primary is down',
     'failover > arm': 'there is no DR secondary',

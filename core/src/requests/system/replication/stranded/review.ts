@@ -181,10 +181,12 @@ async function reviewSet(
   const due = hasLeft ? stranded : beforeCopy(stranded);
   const revocations =
     due === stranded ? all : await revocationsIn(due, (await restrictionsIn(core, due)).noted);
-  const { keys, disabled, hasMore } = await remainder(core, stranded, mounts).catch((error: unknown) => {
+  const { keys, gone, hasMore } = await remainder(core, stranded, mounts).catch((error: unknown) => {
     if (!(error instanceof Refusal) || error.status !== 413) throw error;
-    return { keys: ['any among more writes than can be compared at once'], disabled: [], hasMore: true };
+    return { keys: ['any among more writes than can be compared at once'], gone: [], hasMore: true };
   });
+  // A mount that was still there at the first review got its revocations then.
+  const disabled = gone.filter((uuid) => last?.disabled.includes(uuid) ?? true);
   const review = {
     keys: keys.slice(0, NAMED_MAX),
     revocations: isOfRejoin ? revocations.slice(0, NAMED_MAX) : [],
@@ -260,7 +262,7 @@ async function remainder(core: Core, stranded: LocatedStrandedSet, mounts: Mount
       if (losesKey || (mayHoldKey && (await addsKey(tx, write, plan)))) keys.push(write.path);
     });
   }
-  return { keys: [...keys, ...orphaned.names()], disabled: [...orphaned.revoking], hasMore };
+  return { keys: [...keys, ...orphaned.names()], gone: [...orphaned.revoking], hasMore };
 }
 
 /**
