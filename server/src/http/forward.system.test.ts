@@ -86,7 +86,8 @@ test('a burst of requests opens few connections at a time to a busy active node,
   await once(busy, 'listening');
   const clusterAddress = `https://127.0.0.1:${(busy.address() as AddressInfo).port}`;
   Object.assign(pair.active, { clusterAddress });
-  const asked = t.mock.method(pair.standby.edge.handler as Required<RequestHandler>, 'elsewhere');
+  const handler = pair.standby.edge.handler as { elsewhere: NonNullable<RequestHandler['elsewhere']> };
+  const asked = t.mock.method(handler, 'elsewhere');
   const answers = Array.from({ length: burst }, () => exchange(pair.standby.edge.port, 'GET', '/v1/a'));
   while (asked.mock.callCount() < burst || held.length < CONNECTING_MAX) await setImmediate();
   await exchange(pair.standby.edge.port, 'GET', '/v1/sys/health');
